@@ -22,6 +22,7 @@ import type { Found } from './search/breadth-first.ts'
 import { search } from './search/search.ts'
 import { type Simulated, type Spec, simulate } from './spec/quint.ts'
 import { REGISTER_INVARIANTS, REGISTER_MUTANTS, REGISTER_RUNS, REGISTER_WITNESSES } from './spec/register-runs.ts'
+import { RESTORE_MODEL } from './spec/restore-runs.ts'
 import { INVARIANTS, MUTANT_SAMPLES, MUTANTS, type Mutant, RUNS, type SpecRun, WITNESSES } from './spec/runs.ts'
 import { checkValidator, VALIDATOR_SEARCHES } from './validator/checks.ts'
 
@@ -32,7 +33,7 @@ interface Model {
   readonly witnesses: readonly string[]
   readonly mutants: readonly Mutant<string>[]
   /** Replays a trace, as Quint writes it, on the real machines. */
-  readonly perform: (trace: string) => Replayed
+  readonly perform?: (trace: string) => Replayed
 }
 
 const MODELS: readonly Model[] = [
@@ -52,6 +53,7 @@ const MODELS: readonly Model[] = [
     mutants: REGISTER_MUTANTS,
     perform: (trace) => replayRegister(readRegisterTrace(trace)),
   },
+  RESTORE_MODEL,
 ]
 
 /** Some defects show in one sample of hundreds, so another seed may miss them without anything being wrong. */
@@ -146,6 +148,7 @@ async function breakMutants({ spec, mutants, witnesses }: Model): Promise<void> 
 }
 
 function replayTraces({ spec, runs, perform }: Model, simulated: readonly Simulated[]): void {
+  if (perform === undefined) return
   const result = reporter.report.replay
   const start = performance.now()
   for (const [at, { traces }] of simulated.entries()) {

@@ -46,6 +46,7 @@ const OPTIONS = {
   'giving-up': { type: 'boolean', default: false },
   ailing: { type: 'boolean', default: false },
   validator: { type: 'boolean', default: false },
+  restoring: { type: 'boolean', default: false },
   real: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
   'no-liveness': { type: 'boolean', default: false },
@@ -104,6 +105,7 @@ function overridesOf(values: ReturnType<typeof parsed>['values']): Overrides {
     ...(values.ailing ? { staying: true, ailing: true } : {}),
     ...(values.validator ? { validator: true } : {}),
     ...(values['giving-up'] ? { givingUp: true } : {}),
+    ...(values.restoring ? { restoring: true } : {}),
     ...(values.real ? { real: true } : {}),
   }
 }

@@ -13,7 +13,7 @@ type Checked = Parameters<typeof runSimulator>[0]
 const checked = new Map<Spec, Checked>()
 
 /** Name of a module, which is also the name of its file. */
-export type Spec = 'baton' | 'majority'
+export type Spec = 'baton' | 'majority' | 'restore'
 
 export interface Simulation {
   readonly spec: Spec

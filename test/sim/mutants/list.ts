@@ -14,6 +14,7 @@ import { PLACEMENT_MUTANTS } from './placement-mutants.ts'
 import { POLICY_MUTANTS } from './policy-mutants.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REGISTRY_MUTANTS } from './registry-mutants.ts'
+import { RESTORE_MUTANTS } from './restore-mutants.ts'
 import { RETENTION_MUTANTS } from './retention-mutants.ts'
 import { SCHEDULER_MUTANTS } from './scheduler-mutants.ts'
 import { SIGNER_MUTANTS } from './signer-mutants.ts'
@@ -39,4 +40,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...PLACEMENT_MUTANTS,
   ...SCHEDULER_MUTANTS,
   ...RETENTION_MUTANTS,
+  ...RESTORE_MUTANTS,
 ]

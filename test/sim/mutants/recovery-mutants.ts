@@ -87,8 +87,8 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'restore-does-not-wait',
     'a restore ends when the first node has shown what it holds',
     'mastership/registry/eligibility/restore-best.ts',
-    'if (silent.length === 0) return null',
-    'if (silent.length < syncSet.length) return null',
+    'silent.length === 0',
+    'silent.length < syncSet.length',
     { focus: ['restoreBehind'], network: [1, 3] },
   ),
   {

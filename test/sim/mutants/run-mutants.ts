@@ -121,6 +121,7 @@ function* tasks(
     givingUp = false,
     validator = false,
     staying,
+    restoring,
     wants,
     by,
   }: Mutant,
@@ -134,10 +135,11 @@ function* tasks(
       givingUp,
       validator,
       staying: staying !== undefined,
+      restoring: restoring !== undefined,
       ailing: staying?.ailments !== undefined,
       ...wanted,
     }
-    const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying, ...(by && { goesOn: true }) }
+    const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying, ...restoring, ...(by && { goesOn: true }) }
     const nodes = { nodes: Math.max(3, drawn.nodes), majorities: drawn.clusters }
     yield { spec: ofArbiterNodes ? { ...drawn, ...nodes } : drawn, twice: false, failsQuietly: true }
   }

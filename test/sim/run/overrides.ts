@@ -4,6 +4,7 @@ import { faultsTolerated } from '@baton/shared/base/quorum'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { drawGivingUpSpec } from '../giving-up/spec.ts'
+import { drawRestoringSpec } from '../restoring/spec.ts'
 import { drawStayingSpec, staysBroken } from '../staying/spec.ts'
 import { drawValidatorSpec } from '../validator/spec.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'
@@ -40,6 +41,8 @@ export interface Overrides {
   readonly givingUp?: boolean
   /** The seed has one validator that loses a host. Only `without` and `safetyMs` apply as well. */
   readonly validator?: boolean
+  /** The seed restores a registry, and no other override applies. */
+  readonly restoring?: boolean
 }
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
@@ -54,9 +57,11 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     ailing,
     givingUp,
     validator,
+    restoring,
     ...rest
   } = overrides
   if (givingUp === true) return drawGivingUpSpec(seed)
+  if (restoring === true) return drawRestoringSpec(seed)
   if (validator === true) {
     const spec = drawValidatorSpec(seed)
     return { ...spec, faults: ratesWithout(spec.faults, without), safetyMs: overrides.safetyMs ?? spec.safetyMs }
@@ -98,7 +103,7 @@ function ratesWithout(rates: RunSpec['faults'], without: readonly string[]): Run
 /** The command that reproduces the same run. */
 export function replayCommand(
   seed: number,
-  { without = [], safetyMs, network, liveness, changes, staying, ailing, givingUp, validator }: Overrides,
+  { without = [], safetyMs, network, liveness, changes, staying, ailing, givingUp, validator, restoring }: Overrides,
 ): string {
   const parts = [`npm run sim -- --seed ${seed}`]
   if (network !== undefined) parts.push(`--network ${network.join('x')}`)
@@ -106,6 +111,7 @@ export function replayCommand(
   if (staying === true) parts.push(ailing === true ? '--ailing' : '--staying')
   if (givingUp === true) parts.push('--giving-up')
   if (validator === true) parts.push('--validator')
+  if (restoring === true) parts.push('--restoring')
   if (changes === true) parts.push('--changes')
   if (safetyMs !== undefined) parts.push(`--safety ${safetyMs}`)
   if (liveness === false) parts.push('--no-liveness')

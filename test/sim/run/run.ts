@@ -16,6 +16,7 @@ import { WIDE_MBIT } from '../faults/narrow-wires.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
 import { giveUpAndJudge } from '../giving-up/judge.ts'
+import { restoreAndJudge } from '../restoring/judge.ts'
 import { strikeAndJudge, type Verdict } from '../staying/judge.ts'
 import { sickenAndJudge } from '../staying/service.ts'
 import { loseHostAndJudge, playChain } from '../validator/judge.ts'
@@ -98,7 +99,9 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     sliceMs: spec.sliceMs ?? 0,
     holdsBack: spec.holdsBack ?? false,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
-    ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
+    ...(spec.faults.narrowBurst === undefined && !spec.plot?.scene?.startsWith('narrow')
+      ? {}
+      : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
     ...(spec.ailments?.includes('narrowUplink') && { wire: { mbit: WIDE_MBIT, delayMs: 0, isUplink: true } }),
     rules3: spec.rules3 ?? false,
     rules4: spec.rules4 ?? false,
@@ -147,12 +150,13 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   const verdict = founded && spec.staying === true ? judgeStaying(stage, spec) : null
   const differs = founded && spec.givesUp !== undefined ? giveUpAndJudge(stage, seed, spec.givesUp) : null
   const misses = founded && spec.validator === true && !broke() ? loseHostAndJudge(stage, engines!, seed, broke) : null
+  const unmet = founded && spec.plot !== undefined ? restoreAndJudge(stage, seed, spec.plot, broke) : null
   stage.end()
   const isJudged = verdict !== null || spec.givesUp !== undefined || spec.validator === true
   const isRepaired = founded && spec.liveness && !isJudged && !broke()
   const liveness = !isRepaired ? null : becomesWhole(world, { clients, areChangesMade }, spec)
   const { excused, fallbacks } = world.watch
-  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs ?? misses) : neverFounded(world)
+  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs ?? misses ?? unmet) : neverFounded(world)
   world.watch.recount()
   const ofHolders = spec.validator === true ? playHolders(seed) : []
   const violations = [...world.watch.breaches, ...(stuck?.sentences ?? []), ...ofHolders]

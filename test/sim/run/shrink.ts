@@ -13,7 +13,7 @@ type Attempt = (spec: RunSpec) => Promise<RunResult | null>
 /** `attempt` runs a spec, and returns null when it could not be run. */
 export async function shrink(seed: number, start: Overrides, failed: RunResult, attempt: Attempt): Promise<Shrunk> {
   let best: Shrunk = { overrides: start, result: failed }
-  if (specOf(seed, start).staying === true) return best
+  if (specOf(seed, start).staying === true || start.restoring === true) return best
   const tries = async (overrides: Overrides): Promise<boolean> => {
     const result = await attempt(specOf(seed, overrides))
     if (result === null || result.broken !== failed.broken) return false

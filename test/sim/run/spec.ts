@@ -5,6 +5,7 @@ import type { PlannedChange } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
 import type { GivingUp } from '../giving-up/spec.ts'
+import type { Plot } from '../restoring/spec.ts'
 import type { Ailment } from '../staying/ailments.ts'
 import { aimedFaults, aimedNetwork, SIGNS_EVERY_MS } from './aim.ts'
 import { drawChanges } from './changes.ts'
@@ -85,6 +86,8 @@ export interface RunSpec {
   readonly givesUp?: GivingUp
   /** The seed has one validator and no operator, and `validator/judge.ts` judges it. */
   readonly validator?: boolean
+  /** `restoring/judge.ts` plays and judges this. */
+  readonly plot?: Plot
   readonly layout?: 'two-company' | 'four-company'
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean

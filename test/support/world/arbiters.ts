@@ -56,7 +56,10 @@ export function makeArbiters(genesis: Genesis, options: WorldOptions, ports: Arb
       directory().learn(view)
     },
     stepped: (from: WorldAuthority, before: RegistryState, input: RegistryInput, step: RegistryStep) => {
-      watch.registryStepped(from.cluster, before, input, step)
+      watch.promises.registryStepped(from, before, input, step)
+      // RG13: `authorities` has the registry that has completed the highest generation. No other one may have an effect.
+      if (watch.promises.isNewest(from, step)) authorities.set(from.cluster, from)
+      watch.registryStepped(from, before, input, step)
       observer?.registryStepped(from, before, input, step)
       if (input.kind === 'report' && from.arbiter === 'edge') directory().heardBy(from)
     },
@@ -68,6 +71,7 @@ export function makeArbiters(genesis: Genesis, options: WorldOptions, ports: Arb
         ...shared,
         after: (ms: number, run: () => void) => schedule.after(ms, run),
         deliver: edge.deliver.bind(edge),
+        delay: edge.delay.bind(edge),
         dropped: edge.dropped.bind(edge),
       }
       authorities.set(cluster, new EdgeAuthority(genesis.network, cluster, founder, policy, edgeOnly))

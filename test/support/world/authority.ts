@@ -8,7 +8,12 @@ import type {
   RegistrySend,
   RegistryStep,
 } from '@baton/shared/core/mastership/registry/messages'
-import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/mastership/registry/types'
+import {
+  type Created,
+  type Registry,
+  type RegistryState,
+  startAuthority,
+} from '@baton/shared/core/mastership/registry/types'
 import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
 import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
@@ -21,6 +26,8 @@ export interface AuthorityPorts {
   readonly now: () => Instant
   readonly after: (ms: number, run: () => void) => void
   readonly deliver: (node: NodeId, session: string, send: RegistrySend, view: RegistryView | null) => void
+  /** Returns how to deliver this later to the present process, also after the end of its session. */
+  readonly delay: (node: NodeId, send: RegistrySend, view: RegistryView | null) => () => void
   readonly granted: (view: RegistryView) => void
   readonly stepped: (authority: WorldAuthority, before: RegistryState, input: RegistryInput, step: RegistryStep) => void
   /** The authority has ended this session. */
@@ -63,9 +70,13 @@ export class EdgeAuthority implements WorldAuthority {
   state: RegistryState
   readonly sessions = new Map<string, NodeId>()
   /** ID8: stored beside the registry, and enforced again at every start. */
-  readonly revoked = new Set<NodeId>()
-  /** Every grant ever made. */
-  readonly grants: (Token & { readonly node: NodeId; readonly recovering: boolean; readonly at: Instant })[] = []
+  revoked = new Set<NodeId>()
+  /** Every grant ever made, by any control plane. */
+  grants: WorldAuthority['grants'] = []
+  /** RG13: the authorities of this cluster that run. */
+  living = new Set<EdgeAuthority>([this])
+  /** While this is set, it collects what the authority says of its decisions. */
+  delayed: (() => void)[] | null = null
   /** The newest statement of a master about its sync set. */
   reshaped: RecordedReshape | null = null
   /** RG8: an operator ended a restore before all nodes had shown what they hold. Anything held in generations below this one may be lost. */
@@ -79,6 +90,7 @@ export class EdgeAuthority implements WorldAuthority {
   /** True time of the next tick; null when none is due. */
   #ticksAt: number | null = null
   #revocations = 0
+  #isFoundedElsewhere = false
 
   constructor(network: NetworkId, cluster: ClusterId, founder: NodeId, policy: ClusterPolicy, ports: AuthorityPorts) {
     this.cluster = cluster
@@ -94,9 +106,28 @@ export class EdgeAuthority implements WorldAuthority {
   }
 
   input(input: RegistryInput): void {
+    if (!this.living.has(this)) return
     const session = sessionOf(input)
     if (session !== null && this.#fenced?.sessions.has(session)) this.#toFenced(this.#fenced, input)
     else this.#decide(input)
+  }
+
+  /** RG13: starts another control plane, empty or with this storage. Nodes bring it the revocations first. */
+  another(storage: Registry | null): EdgeAuthority {
+    const { network, cluster, founder, policy } = this.state.registry as Created
+    const { revoked, grants, living } = this
+    const other = new EdgeAuthority(network, cluster, founder, policy, this.#ports)
+    living.add(Object.assign(other, { revoked, grants, living }))
+    other.#registryOnDisk = storage ?? other.#registryOnDisk
+    other.#isFoundedElsewhere = true
+    other.restart()
+    return other
+  }
+
+  /** For good. */
+  stop(): void {
+    this.living.delete(this)
+    this.#begin()
   }
 
   /** The instance loses its memory and keeps its storage. */
@@ -164,7 +195,8 @@ export class EdgeAuthority implements WorldAuthority {
     this.state = done.state
     this.#registryOnDisk = done.state.registry
     for (const write of done.write) {
-      if (write.kind !== 'grant') continue
+      // An empty registry may repeat the founder's token. `Promises` judges that.
+      if (write.kind !== 'grant' || (input.kind === 'memberSeen' && this.#isFoundedElsewhere)) continue
       const { generation, epoch, node, recovering } = write.grant
       this.grants.push({ generation, epoch, node, recovering, at: this.#ports.now() })
     }
@@ -177,12 +209,13 @@ export class EdgeAuthority implements WorldAuthority {
     for (const send of done.send) {
       if (send.kind === 'directory' && view !== null) {
         this.#published = newestGrant(this.state)
-        this.#ports.granted(view)
+        if (this.delayed === null) this.#ports.granted(view)
+        else this.delayed.push(() => this.#ports.granted(view))
       }
       this.#say(send, this.sessions, view)
     }
     for (const { after } of done.timers) if (after !== null) this.#tick(after)
-    if (done.send.some(({ kind }) => kind === 'directory')) this.#enforce()
+    if (input.kind === 'shown' || done.send.some(({ kind }) => kind === 'directory')) this.#enforce()
   }
 
   /** A revoked node gets no grant and no session. A revoked master keeps its session until it has been replaced. */
@@ -227,7 +260,9 @@ export class EdgeAuthority implements WorldAuthority {
   #say(send: RegistrySend, sessions: Map<string, NodeId>, view: RegistryView | null): void {
     for (const [session, node] of sessions) {
       const to = 'session' in send ? send.session : send.kind === 'reply' ? send.to.channel : session
-      if (to === session) this.#ports.deliver(node, session, send, view)
+      if (to !== session) continue
+      if (this.delayed !== null && showsView(send)) this.delayed.push(this.#ports.delay(node, send, view))
+      else this.#ports.deliver(node, session, send, view)
     }
     if (send.kind !== 'closeSession') return
     const node = sessions.get(send.session)
@@ -247,6 +282,10 @@ export class EdgeAuthority implements WorldAuthority {
       this.input({ kind: 'tick' })
     })
   }
+}
+
+export function showsView({ kind }: RegistrySend): boolean {
+  return kind === 'broadcast' || kind === 'state' || kind === 'reply'
 }
 
 function isRestoring(registry: Registry): boolean {

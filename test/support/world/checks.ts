@@ -89,8 +89,10 @@ export function describeWorld(world: World): string {
   return [...hosts, ...registries, ...rejected].join('\n')
 }
 
-function describeRegistry(cluster: string, registry: Registry): string {
-  if (registry.status !== 'founded') return `registry ${cluster}: ${registry.status}`
+export function describeRegistry(cluster: string, registry: Registry): string {
+  if (registry.status === 'absent') return `registry ${cluster}: absent`
+  if (registry.status === 'unfounded')
+    return `registry ${cluster}: unfounded, ${registry.frozen ?? restoreWaits(registry)}`
   const { generation, epoch, version, master, syncSet, frozen, recovery, pause, bars } = registry
   const waits = restoreWaits(registry)
   return (

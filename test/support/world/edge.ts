@@ -1,19 +1,28 @@
 /** Sessions between hosts and the authorities of their clusters. Messages arrive in order, or are lost with the session. */
 
-import { type ClusterId, type Jws, type NetworkId, type NodeId, sameToken } from '@baton/shared/base/ids'
+import type { ClusterId, Generation, NetworkId, NodeId } from '@baton/shared/base/ids'
 import { relaysReshapes } from '@baton/shared/core/mastership/election/reporting'
 import type { RegistrySend } from '@baton/shared/core/mastership/registry/messages'
 import { type UnsignedRequest, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
 import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
+import type { Offer } from '@baton/shared/formats/registry-memory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim, Reshape } from '@baton/shared/formats/statements/types'
-import type { WorldAuthority } from './authority.ts'
+import { showsView, type WorldAuthority } from './authority.ts'
 import { type EdgeWay, EdgeWays } from './edge-ways.ts'
 import { Handshakes, type Mishaps } from './handshakes.ts'
 import type { Host } from './host.ts'
 import { WorldMajority } from './majority.ts'
 import type { Schedule } from './schedule.ts'
-import { openCredential, openResignation, openSyncSet, payloadIn, registrationOf, signReshape } from './statements.ts'
+import {
+  openCredential,
+  openResignation,
+  openSyncSet,
+  payloadIn,
+  registrationOf,
+  signOffer,
+  signReshape,
+} from './statements.ts'
 import type { TwinCopies } from './twins.ts'
 
 /** What the network between hosts and the control plane does to messages, apart from the usual delay. */
@@ -65,15 +74,17 @@ export class Edge {
   readonly #ways = new EdgeWays()
   readonly #handshakes: Handshakes
   readonly #arrival = new Map<string, number>()
+  /** The authority at the other end of each session. */
+  readonly #ends = new Map<string, WorldAuthority>()
   #answerOverHttp: (send: RegistrySend, view: RegistryView | null) => void = () => {}
   #sessions = 0
 
   constructor(ports: EdgePorts) {
     this.#ports = ports
-    const { schedule, authorities } = ports
+    const { schedule } = ports
     this.#handshakes = new Handshakes({
       schedule,
-      authorities,
+      authorityOf: (session) => this.#ends.get(session)!,
       mishaps: () => this.adversity.mishaps,
       toHost: (session, arrive) => this.#inOrder(`<${session}`, arrive),
       toAuthority: (session, arrive) => this.#inOrder(`>${session}`, arrive),
@@ -96,6 +107,7 @@ export class Edge {
     if (authority.revoked.has(host.node)) return
     this.#sessions += 1
     const session = `${host.node}/${host.life}/${this.#sessions}`
+    this.#ends.set(session, authority)
     // MJ1: only the directory uses this session.
     if (majority !== null) host.session = session
     else this.#handshakes.begin(host, session)
@@ -116,17 +128,20 @@ export class Edge {
   }
 
   /** RG8: what the node shows, as its authority reads it. */
-  show(host: Host, { credential, reshape, memory }: ReturnType<typeof shownBy>): void {
+  show(host: Host, { credential, reshape, memory: kept }: ReturnType<typeof shownBy>): void {
     const { session, node } = host
     if (session === null) return
+    const memory = host.memory === 'none' ? undefined : kept
+    const lie = host.memory === 'invented' &&
+      memory?.view && { view: { ...memory.view, generation: 1e6 as Generation } }
     const shown = {
       grant: credential && (openCredential(credential)?.grant ?? null),
       reshape: reshape && payloadIn<Reshape>(reshape),
-      memory: memory && { ...memory, promised: memory.promised && JSON.parse(memory.promised) },
+      memory: memory && { ...memory, ...lie, promised: memory.promised && payloadIn<Offer>(memory.promised) },
       vouched: memory?.view?.members.map((one) => registrationOf(this.#ports.hosts.get(one.node)!)),
     }
     this.#inOrder(`>${session}`, () => {
-      if (this.#hearsFrom(host)) this.#authority(host).input({ kind: 'shown', node, session, ...shown })
+      if (this.#hearsFrom(host)) this.#ends.get(session)!.input({ kind: 'shown', node, session, ...shown })
     })
   }
 
@@ -149,7 +164,7 @@ export class Edge {
   }
 
   #tellClosed(host: Host, session: string): void {
-    const authority = this.#authority(host)
+    const authority = this.#ends.get(session)!
     authority.sessions.delete(session)
     if (!this.#hearsFrom(host)) return
     const { schedule, latencyMs } = this.#ports
@@ -225,9 +240,15 @@ export class Edge {
       if (host.session === session && this.#ways.carries(node, 'answers')) this.#hear(host, send, view)
     }
     this.#inOrder(`<${session}`, hear)
-    const late = send.kind === 'broadcast' || send.kind === 'state' || send.kind === 'reply'
-    if (late && this.#chance(this.adversity.lateness ?? 0))
+    if (showsView(send) && this.#chance(this.adversity.lateness ?? 0))
       this.#ports.schedule.after(LATE_MS * this.#ports.draw(), hear)
+  }
+
+  /** As an answer through a carrier, or in a session that the node has given up and still reads. */
+  delay(node: NodeId, send: RegistrySend, view: RegistryView | null): () => void {
+    const host = this.#ports.hosts.get(node)!
+    const { life } = host
+    return () => host.life === life && this.#hear(host, send, view)
   }
 
   /** The directory tells every node of every cluster about a grant (NW2). */
@@ -308,7 +329,7 @@ export class Edge {
     if (carrier === undefined) return false
     const arrive = () => {
       if (!this.#hearsFrom(carrier)) return
-      const authority = this.#authority(author)
+      const authority = this.#authority(carrier.cluster === author.cluster ? carrier : author)
       this.#answerOverHttp = (send, view) => {
         const isBack = () => this.#ways.carries(carrier.node, 'answers') && carriers(author).includes(carrier)
         if (send.kind !== 'reply' || this.#chance(this.adversity.loss)) return
@@ -326,9 +347,9 @@ export class Edge {
 
   #hear(host: Host, send: RegistrySend, view: RegistryView | null): void {
     const grant = view === null ? null : openCredential(view.credential)
-    const { reshaped } = this.#authority(host)
-    const reshape = reshaped !== null && view !== null && sameToken(reshaped.reshape, view) ? reshaped : undefined
     const syncSet = view?.recorded ? openSyncSet(view.recorded) : undefined
+    const statement = showsView(send) && view?.reshape
+    const reshape = statement ? { statement, reshape: payloadIn<Reshape>(statement) } : undefined
     const learn = () => {
       if (grant !== null) host.feed({ kind: 'granted', from: null, grants: [grant] })
     }
@@ -358,9 +379,10 @@ export class Edge {
         return
       }
       case 'wantShown':
+        if (host.memory === 'none') return
         host.feed({
           kind: 'wantShown',
-          offer: send.offer && { offer: send.offer, statement: JSON.stringify(send.offer) as Jws },
+          offer: send.offer && signOffer(send.offer),
         })
         return
       case 'wantReport':
@@ -386,7 +408,7 @@ export class Edge {
     if (session === null) return
     if (this.#chance(this.adversity.loss)) return
     const arrive = () => {
-      if (this.#hearsFrom(host)) act(this.#authority(host), session)
+      if (this.#hearsFrom(host)) act(this.#ends.get(session)!, session)
     }
     this.#inOrder(`>${session}`, arrive)
     if (mayComeLate) this.#comesLate(arrive)
@@ -419,6 +441,6 @@ export class Edge {
   }
 
   #authority(host: Host): WorldAuthority {
-    return this.#ports.authorities.get(host.cluster)!
+    return host.address ?? this.#ports.authorities.get(host.cluster)!
   }
 }

@@ -2,7 +2,6 @@
  * Opens a session step by step. Each step is a message that may be lost, delayed or duplicated, and either end may be
  * gone when it arrives. As in the driver, the host abandons an attempt after a timeout and starts another one.
  */
-import type { ClusterId } from '@baton/shared/base/ids'
 import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
@@ -21,7 +20,7 @@ export type Mishaps = (host: Host, step: SessionStep) => Mishap | null
 
 export interface HandshakePorts {
   readonly schedule: Schedule
-  readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
+  readonly authorityOf: (session: string) => WorldAuthority
   readonly mishaps: () => Mishaps | undefined
   /** Both directions of a session keep their order. */
   readonly toHost: (session: string, arrive: () => void) => void
@@ -62,9 +61,9 @@ export class Handshakes {
   answer(host: Host, challenge: string): void {
     const session = this.of(host)
     if (session === null || challengeOf(session) !== challenge) return
-    const { toAuthority, toHost, hearsFrom, reaches, authorities, welcomed } = this.#ports
-    const authority = authorities.get(host.cluster)!
-    const hasGrant = shownBy(host.state).credential !== null
+    const { toAuthority, toHost, hearsFrom, reaches, authorityOf, welcomed } = this.#ports
+    const authority = authorityOf(session)
+    const hasGrant = host.memory !== 'none' && shownBy(host.state).credential !== null
     let greeted = false
     this.#say(host, session, 'hello', toAuthority, () => {
       // An answer is accepted once (ID5).

@@ -29,6 +29,7 @@ import { StepScheduler } from '@baton/shared/core/node/step-scheduler'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import { MemoryDisk, MemoryStore } from '../memory-store.ts'
+import type { WorldAuthority } from './authority.ts'
 import { Clock } from './clock.ts'
 import { certificateIn, damaged } from './decoded.ts'
 import type { HostPorts } from './host-ports.ts'
@@ -60,6 +61,10 @@ export class Host {
   alive = false
   frozen = false
   session: string | null = null
+  /** RG13: where the address of the control plane leads for this host. Null: to the deciding authority. */
+  address: WorldAuthority | null = null
+  /** RG13: a node of 0.5.0 shows no memory, and gets no offer. A liar shows a view of a far generation. */
+  memory: 'true' | 'none' | 'invented' = 'true'
   readonly clock: Clock
   /** The node belongs to a lying cluster, so that its disk and messages prove nothing about the core. */
   traitor = false
@@ -85,6 +90,8 @@ export class Host {
   slowShare = 1
   /** The share of its packets to and from other members that must be sent again. */
   uplinkLoss = 0
+  /** The same within its cluster. */
+  clusterLoss = 0
   isApiHung = false
   isSignerSlow = false
   /** Gets the time of each commit. */

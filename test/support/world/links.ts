@@ -323,7 +323,8 @@ export class Links {
 
   #arrivalOf(from: Host, to: Host): number {
     const { schedule, latencyMs, draw } = this.#ports
-    const loss = this.loss + (from.cluster === to.cluster ? 0 : from.uplinkLoss + to.uplinkLoss)
+    const loss =
+      this.loss + (from.cluster === to.cluster ? from.clusterLoss + to.clusterLoss : from.uplinkLoss + to.uplinkLoss)
     const lostMs = loss > 0 && draw() < loss ? RESEND_MS : 0
     return schedule.now + latencyMs() + from.slowness.linkMs + to.slowness.linkMs + lostMs
   }

@@ -8,6 +8,7 @@ import type { GrantAtBallot } from '@baton/shared/core/mastership/arbiter/types'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
 import type { Answers, StatementCheck } from '@baton/shared/core/node/inbox/checks'
 import type { VerifiedGrant } from '@baton/shared/core/node/io'
+import type { Offer, SignedOffer } from '@baton/shared/formats/registry-memory'
 import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Grant, Mastership, RecordedSyncSet, Reshape, Resignation } from '@baton/shared/formats/statements/types'
 import { signersProblem } from '@baton/shared/trust/majority-grant'
@@ -113,6 +114,10 @@ function verifiedGrant(grant: Grant, credential: Credential): VerifiedGrant {
 
 export function signReshape(reshape: Reshape): Jws {
   return jws('reshape', reshape, reshape.node)
+}
+
+export function signOffer(offer: Offer): SignedOffer {
+  return { offer, statement: jws('offer', offer, 'authority') }
 }
 
 const words = new Map<Jws, KnownSyncSet>()

@@ -17,6 +17,7 @@ import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { Resignation, ResultReport } from '@baton/shared/formats/statements/types'
 import { stateViolations } from '../consensus/invariants.ts'
 import { Assumption } from './assumption.ts'
+import type { WorldAuthority } from './authority.ts'
 import type { HeldClaim, Host } from './host.ts'
 import { Acts } from './invariants/acts.ts'
 import { Audits } from './invariants/audits.ts'
@@ -30,6 +31,7 @@ import { LivingMasters } from './invariants/living-masters.ts'
 import { Masterships } from './invariants/masterships.ts'
 import { Membership } from './invariants/membership.ts'
 import { StricterPolicies } from './invariants/policies.ts'
+import { Promises } from './invariants/promises.ts'
 import { Recoveries } from './invariants/recovery.ts'
 import { RecoveryEnds, signedAct } from './invariants/recovery-ends.ts'
 import { RevokedKeys } from './invariants/revoked-keys.ts'
@@ -54,6 +56,7 @@ export class Watch {
   excused: Breach | null = null
   readonly assumption: Assumption
   readonly voters: Voters
+  readonly promises: Promises
   readonly membership: Membership
   readonly homecomings: Homecomings
   /** Number of checks so far. */
@@ -80,6 +83,7 @@ export class Watch {
   readonly #signatures: Signatures
   readonly #breach: Scene['breach']
   readonly #hosts: Scene['hosts']
+  readonly #authorities: Scene['authorities']
   /** Clusters with two copies of a node. Nothing within them is checked, only the chain of the other clusters. */
   readonly #lying = new Set<ClusterId>()
 
@@ -105,6 +109,7 @@ export class Watch {
     this.#tokens = new Tokens(scene)
     this.#held = new Held(scene)
     this.assumption = new Assumption(scene, this.#held)
+    this.promises = new Promises(scene, this.#held, this.#lying)
     this.#ends = new RecoveryEnds(scene)
     this.#fallbacks = new Fallbacks(scene)
     this.#acts = new Acts(scene, contradicts)
@@ -125,6 +130,7 @@ export class Watch {
     this.#signatures = new Signatures(scene)
     this.#breach = scene.breach
     this.#hosts = ports.hosts
+    this.#authorities = ports.authorities
   }
 
   /** Each breach as `time: rule: sentence`. */
@@ -170,6 +176,7 @@ export class Watch {
     if (this.#lying.has(host.cluster)) return
     this.evaluations += 1
     this.#tokens.stepped(host, before, input, step)
+    this.promises.stepped(host, before, input, step)
     this.#revoked.stepped(host, before, input, step)
     this.#stolen.stepped(host, before, input, step)
     this.#foreign.stepped(host, before, step.state)
@@ -182,11 +189,13 @@ export class Watch {
     this.#signatures.stepped(host, step)
   }
 
-  registryStepped(cluster: ClusterId, before: RegistryState, input: RegistryInput, step: RegistryStep): void {
+  registryStepped(from: WorldAuthority, before: RegistryState, input: RegistryInput, step: RegistryStep): void {
+    const { cluster } = from
     this.evaluations += 1
+    for (const broken of brokenInvariants(before, step)) this.#breach('RG registry step', `${cluster}: ${broken}`)
+    if ((this.#authorities.get(cluster) ?? from) !== from) return
     this.assumption.registryStepped(cluster, before.registry, step.state.registry)
     this.#revoked.registryStepped(cluster, before, input, step)
-    for (const broken of brokenInvariants(before, step)) this.#breach('RG registry step', `${cluster}: ${broken}`)
     if (this.#lying.has(cluster)) return
     this.#livingMasters.stepped(cluster, before, input, step)
     this.#trials.stepped(cluster, before, input, step)

@@ -1,0 +1,218 @@
+/** Defects of the ways in which a cluster gets its redundancy back: RG13, GU8, SP4 and PL4. */
+import { posix } from 'node:path'
+import type { InvariantName } from '../../support/world/invariants/scene.ts'
+import { type Move, sceneSpec } from '../restoring/spec.ts'
+import type { RunSpec } from '../run/spec.ts'
+import type { Mutant } from './mutant.ts'
+
+type Change = readonly [file: string, find: string, replace: string]
+
+const ADOPT = 'mastership/registry/operators/restore-adopt.ts'
+const BEST = 'mastership/registry/eligibility/restore-best.ts'
+const RESTORE = 'mastership/registry/operators/restore.ts'
+const OFFER = 'mastership/registry/operators/self-restore.ts'
+const MEMORY = 'node/restart/registry-memory.ts'
+const REPAIR = 'node/results/self-repair.ts'
+/** The simulator plays `baton control-plane backup`, and the daemon's copy of a state. */
+const PLAYED = '../../../test/sim/restoring'
+
+function defect(name: string, what: string, restoring: Partial<RunSpec>, ...changes: Change[]): Mutant {
+  const patches = changes.map(([file, find, replace]) => ({ file: posix.join('shared/src/core', file), find, replace }))
+  return { name, what, restoring, patches }
+}
+
+function move(
+  after: Move['after'],
+  to: Move['to'],
+  mishap: Move['mishap'],
+  nodes = 3,
+  hasOldNode = false,
+): Partial<RunSpec> {
+  return { clusters: 1, nodes, plot: { moves: [{ after, to, mishap }], hasOldNode } }
+}
+
+const by = (invariant: InvariantName, mutant: Mutant): Mutant => ({ ...mutant, by: invariant })
+const off = (file: string, condition: string): Change => [file, condition, 'false']
+
+export const RESTORE_MUTANTS: readonly Mutant[] = [
+  defect(
+    'ended-recovery-restarts',
+    'a restore knows of a recovery only from the grant, as in 0.5.0',
+    { ...move('recovery', 'empty', 'none'), clusters: 2 },
+    off(ADOPT, 'recovered && sameToken(recovered, grant)'),
+    off(ADOPT, 'view && sameToken(view, grant)'),
+  ),
+  by(
+    'one block per height',
+    defect(
+      'backup-not-frozen',
+      'a backup of the control plane decides, as in 0.5.0',
+      move('removal', 'backup', 'powerCut', 2),
+      [`${PLAYED}/judge.ts`, "frozen: 'it is a backup'", 'frozen: null'],
+    ),
+  ),
+  defect(
+    'later-view-ignored',
+    'an old copy that lacks only a bar does not freeze',
+    move('eviction', 'snapshot', 'none'),
+    [RESTORE, 'return isLater ?', 'return false ?'],
+  ),
+  by(
+    'RG13 a restore needs every promise',
+    defect('sync-set-restores', 'a restore waits only for the sync set', move('nothing', 'empty', 'stray'), [
+      BEST,
+      'only ?? [...new Set([...members.keys(), ...listed])]',
+      'only ?? []',
+    ]),
+  ),
+  by(
+    'RG13 a restore needs every promise',
+    defect('majority-restores', 'a restore waits only for a majority', move('removal', 'empty', 'stray'), [
+      BEST,
+      '  return known.filter(',
+      '  return known.filter(() => 2 * shown.size <= known.length).filter(',
+    ]),
+  ),
+  defect(
+    'offer-to-a-stray',
+    'a registry makes an offer while a node is away',
+    move('nothing', 'empty', 'stray'),
+    off(OFFER, 'away.length > 0'),
+  ),
+  defect(
+    'grant-after-promise',
+    'a node leads under a grant that arrives after its promise',
+    move('nothing', 'empty', 'lateGrant'),
+    off('mastership/election/mastership.ts', 'isPromisedAway(state, grant.mastership)'),
+  ),
+  defect(
+    'removal-after-promise',
+    'a master takes a sync set that arrives after its promise',
+    move('nothing', 'empty', 'lateRemoval'),
+    off('node/machine.ts', 'breaksPromise(step.state, input.view)'),
+  ),
+  defect('promise-not-stored', 'a promise ends with the process', move('nothing', 'empty', 'crashAtPromise'), [
+    MEMORY,
+    "step.write.push({ kind: 'promised', promised })",
+    '',
+  ]),
+  defect(
+    'generation-promised-twice',
+    'a node promises one generation to two registries',
+    move('nothing', 'empty', 'rivalOffers'),
+    [MEMORY, 'promised.offer.generation > (', 'promised.offer.generation >= ('],
+  ),
+  defect('operations-vanish', 'a restore forgets bars, orders and the pause', move('eviction', 'empty', 'none'), [
+    ADOPT,
+    'withOperations(adopted, view)',
+    'adopted',
+  ]),
+  defect(
+    'view-not-stored',
+    'a node stores only its first view',
+    move('eviction', 'empty', 'powerCut'),
+    off(MEMORY, 'contentOf(view) !== contentOf(kept)'),
+  ),
+  defect(
+    'founded-again',
+    'an empty registry grants epoch 1 to a founder that has a grant',
+    move('failover', 'empty', 'none'),
+    off('mastership/registry/machine.ts', 'input.hasGrant'),
+  ),
+  defect(
+    'revoked-node-awaited',
+    'a restore waits for a revoked node outside the sync set',
+    move('nothing', 'empty', 'lostNode'),
+    [BEST, ' && members.get(node)?.revoked !== true', ''],
+  ),
+  defect(
+    'revoked-standby-skipped',
+    'a restore does not wait for a revoked node of the sync set',
+    move('nothing', 'empty', 'lostNode'),
+    [
+      BEST,
+      'missing(restore, syncSet)',
+      'missing(restore, syncSet.filter((node) => !registry.members.get(node)?.revoked))',
+    ],
+  ),
+  defect('unsigned-generation-counts', 'a liar chooses the next generation', move('nothing', 'empty', 'liar'), [
+    OFFER,
+    '[grant, memory?.promised]',
+    '[grant, memory?.promised, memory?.view]',
+  ]),
+  defect(
+    'offers-without-pause',
+    'a liar gets an offer for each freeze',
+    move('nothing', 'empty', 'liar'),
+    off(OFFER, 'now - at < pauseMs'),
+  ),
+  defect(
+    'old-node-counts',
+    'a registry restores itself without the promise of a node of 0.5.0',
+    move('nothing', 'empty', 'flapping', 3, true),
+    off(OFFER, 'unable.length > 0'),
+    [RESTORE, 'restore?.only !== undefined', 'true'],
+  ),
+  defect('repair-by-rebuild', 'a repair discards the log and the promises', sceneSpec('wrongOnce'), [
+    `${PLAYED}/scenes.ts`,
+    'world.repair(host.node)',
+    'world.repair(host.node); host.disk = new host.disk.constructor()',
+  ]),
+  defect(
+    'repair-again-and-again',
+    'a node repairs each wrong result',
+    sceneSpec('wrongOnce'),
+    off(REPAIR, 'wallClock - repairedAt() < ONCE_IN_MS'),
+  ),
+  defect(
+    'repair-in-one-member',
+    'a standby copies a state that only its master has certified',
+    sceneSpec('wrongAlone'),
+    off(REPAIR, 'voter === config.election.cluster'),
+  ),
+  defect(
+    'repair-against-the-master',
+    'a node adopts a result that its master rejects too',
+    sceneSpec('wrongMember'),
+    [REPAIR, '< differing.at', '< 0'],
+    off(REPAIR, 'holdsOnly(state, node, now)'),
+  ),
+  defect(
+    'repair-of-many',
+    'followers with a common fault repair themselves',
+    sceneSpec('wrongFollowers'),
+    off(REPAIR, 'holdsOnly(state, node, now)'),
+  ),
+  defect('acks-not-timed', 'only pings judge a standby, as in 0.5.0', sceneSpec('lossyStandby'), [
+    'node/peers/speed.ts',
+    'ackTimeOf(state, node, now)',
+    'null',
+  ]),
+  defect('late-acks-always-severe', 'a narrow link pulls all standbys to their masters', sceneSpec('narrowSites'), [
+    'mastership/placement/slow.ts',
+    'hasLateVotes?.() === true',
+    'true',
+  ]),
+  defect('late-standby-returns-soon', 'the wait of a late standby does not grow', sceneSpec('lossyStandby'), [
+    'node/peers/speed.ts',
+    'peers.speeds.losses?.get(node)?.times ?? 1',
+    '1',
+  ]),
+  defect(
+    'ack-times-untold',
+    'a late standby blames its master',
+    sceneSpec('lastStandby'),
+    off('node/peers/ack-times.ts', 'ms >= LIMITS.lateVoteMs'),
+  ),
+  defect('last-standby-dropped', 'a late standby is removed without a better one', sceneSpec('lastStandby'), [
+    'node/log/sync-candidates.ts',
+    '  const nodes = awaitsFirstBlocks(',
+    "  for (const peer of role.required.syncSet) if (lastingSlowness(step.state, peer)) runGuard(step, { kind: 'dead', peer })\n  const nodes = awaitsFirstBlocks(",
+  ]),
+  defect(
+    'trial-after-trial',
+    'the mastership goes home to a node that has failed its trial',
+    sceneSpec('failedTrial'),
+    off('node/moves/planned-moves.ts', 'hasFailedTrial(one)'),
+  ),
+]

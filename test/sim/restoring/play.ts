@@ -1,0 +1,120 @@
+/** What a script does to the first cluster of a world, and what it demands of it. */
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import type { EdgeAuthority } from '../../support/world/authority.ts'
+import type { Host } from '../../support/world/host.ts'
+import type { Random } from '../../support/world/random.ts'
+import type { World } from '../../support/world/world.ts'
+import type { Stage } from '../faults/stage.ts'
+
+export const CLUSTER = 'c1' as ClusterId
+const WITHIN_MS = 45_000
+const LOOK_MS = 50
+
+/** Ends a script. The message is the demand that was not met, if any. */
+export class Ended extends Error {}
+
+export class Play {
+  readonly stage: Stage
+  readonly world: World
+  readonly random: Random
+  /** Without those that are lost for good. */
+  hosts: readonly Host[]
+  /** The manual leaves the next restore to an operator. */
+  needsOperator = false
+  readonly #broke: () => boolean
+
+  constructor(stage: Stage, random: Random, broke: () => boolean) {
+    this.stage = stage
+    this.world = stage.world
+    this.random = random
+    this.hosts = stage.world.nodesOf(CLUSTER)
+    this.#broke = broke
+  }
+
+  get deciding(): EdgeAuthority {
+    return this.world.authorities.get(CLUSTER) as EdgeAuthority
+  }
+
+  get registry(): FoundedRegistry {
+    return this.deciding.state.registry as FoundedRegistry
+  }
+
+  get master(): Host {
+    return this.world.host(this.registry.master)
+  }
+
+  /** Any other node, if the master is alone in its sync set. */
+  get standby(): Host {
+    const others = this.hosts.filter((host) => host !== this.master)
+    return others.find(({ node }) => this.registry.syncSet.includes(node)) ?? others[0]!
+  }
+
+  /** False if `done` has not come true in time. */
+  run(ms: number, done = () => false): boolean {
+    for (let left = ms; left > 0 && !done() && !this.#broke(); left -= LOOK_MS) this.world.run(Math.min(left, LOOK_MS))
+    if (this.#broke()) throw new Ended()
+    return done()
+  }
+
+  demand(what: string, holds: () => boolean, withinMs = WITHIN_MS): void {
+    if (!this.run(withinMs, holds)) throw new Ended(what)
+  }
+
+  demandVote(what: string, withinMs = WITHIN_MS): void {
+    const { world } = this
+    const [since, signed] = [world.now, world.submit(this.master.node, 'demanded')]
+    const isDone = () => {
+      world.resubmit(signed)
+      return world.acknowledged.has(signed.id) && world.watch.votedAt.get(CLUSTER)! > since
+    }
+    this.demand(what, isDone, withinMs)
+  }
+
+  /** A master of the present generation leads, and has standbys that are current. */
+  isWhole(): boolean {
+    const { syncSet, recovery, generation, lastGrant, policy, orders } = this.registry
+    const isCurrent = ({ alive, state: { log, election } }: Host) =>
+      alive &&
+      log.resync === null &&
+      election.log.restarted === undefined &&
+      election.own?.token.epoch === lastGrant.epoch
+    const { role } = this.master.state.guard
+    const isFull = syncSet.length >= Math.min(policy.syncReplicas + 1, this.hosts.length)
+    const leads =
+      role.kind === 'leading' && `${role.required.syncSet}` === `${syncSet}` && lastGrant.generation === generation
+    return (
+      leads &&
+      isFull &&
+      recovery === null &&
+      orders.length === 0 &&
+      [...this.hosts, ...syncSet.map((node) => this.world.host(node))].every(isCurrent)
+    )
+  }
+
+  /** The address now leads there, and the old connections close. */
+  point(to: EdgeAuthority, hosts = this.hosts): void {
+    for (const host of hosts.filter(({ address }) => address !== to)) {
+      host.address = to
+      this.world.reconnect(host.node)
+    }
+  }
+
+  stopAllBut(kept: EdgeAuthority): void {
+    for (const plane of kept.living) if (plane !== kept) plane.stop()
+  }
+
+  kill(hosts = this.hosts): void {
+    for (const { node } of hosts) this.world.kill(node)
+  }
+
+  start(hosts = this.hosts): void {
+    for (const { node } of hosts) this.world.start(node)
+  }
+
+  /** Runs until the event in which one of these nodes promises anew, for at most three seconds. */
+  awaitPromise(hosts = this.hosts): void {
+    const before = hosts.map(({ state }) => state.restart.promised)
+    this.world.run(3_000, () => hosts.some(({ state }, at) => state.restart.promised !== before[at]))
+  }
+}

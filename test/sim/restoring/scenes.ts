@@ -1,0 +1,197 @@
+/** GU8, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
+import type { Ms } from '@baton/shared/base/ids'
+import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
+import { explainSlow } from '@baton/shared/core/node/peers/speed'
+import { selfRepair } from '@baton/shared/core/node/results/self-repair'
+import type { Host } from '../../support/world/host.ts'
+import { miscounting } from '../faults/miscounting.ts'
+import { HISTORIES } from './mishaps.ts'
+import type { Play } from './play.ts'
+
+interface Scene {
+  readonly title: string
+  readonly network: readonly [clusters: number, nodes: number]
+  readonly play: (play: Play) => void
+}
+
+export const SCENES = {
+  wrongOnce: {
+    title:
+      '[GU8] a standby with a wrong result repairs itself once a day, keeps its promise to a spare, and can take over',
+    network: [2, 2],
+    play(play) {
+      const { standby, master, deciding } = play
+      const repaired = playRepairs(play)
+      play.point(deciding.another(null))
+      play.demand('RG13 the registry is restored', () => play.deciding !== deciding)
+      miscount(play, [standby])
+      play.demand('GU8 the node is a standby again', () => repaired.length === 1 && play.isWhole())
+      HISTORIES.failover(play)
+      play.demand('GU8 the node takes over', () => play.master === standby && play.isWhole() && isStandby(play, master))
+      HISTORIES.failover(play)
+      play.demand('the cluster is whole', () => play.isWhole())
+      miscount(play, [standby])
+      forbid(play, 'GU8 a node repairs itself once a day', 25_000, () => repaired.length > 1)
+    },
+  },
+  wrongMaster: {
+    title: '[GU8] a master with a wrong result is replaced, and then repairs itself',
+    network: [4, 2],
+    play(play) {
+      const { master } = play
+      playRepairs(play)
+      miscount(play, [master])
+      play.demand(
+        'GU8 the node is a standby again',
+        () => isStandby(play, master) && play.isWhole() && play.registry.bars.length === 0,
+        90_000,
+      )
+    },
+  },
+  wrongAlone: unrepaired('in a network of one member', [1, 2], (play) => [play.standby]),
+  wrongFollowers: unrepaired('if both followers differ', [2, 3], (play) =>
+    play.hosts.filter((host) => host !== play.master),
+  ),
+  wrongMember: unrepaired('if its master differs too', [4, 2], (play) => play.hosts),
+  narrowStandby: {
+    title: '[SP4] a standby on a narrow line is replaced, and its master stays',
+    network: [4, 3],
+    play(play) {
+      const { standby, world } = play
+      load(play, 8_000)
+      world.wire!.narrow.set(standby, 0.3)
+      play.demand('SP4 a late standby is replaced', () => !isStandby(play, standby))
+      forbid(play, 'SP4 a late standby does not blame its master', 5_000, () => isBlamed(play))
+    },
+  },
+  lossyStandby: {
+    title: '[SP4] a standby on a lossy line is replaced, and waits twice as long after its second time',
+    network: [2, 3],
+    play(play) {
+      const { standby } = play
+      load(play, 1)
+      for (const waitMs of [25_000, 55_000]) {
+        play.demand('SP4 a standby returns', () => isStandby(play, standby))
+        standby.clusterLoss = 0.15
+        play.demand('SP4 a late standby is replaced', () => !isStandby(play, standby))
+        play.demand('SP4 a late standby does not blame its master', () => !isBlamed(play), 0)
+        standby.clusterLoss = 0
+        forbid(play, 'SP4 the wait before a return doubles', waitMs, () => isStandby(play, standby))
+      }
+    },
+  },
+  lastStandby: {
+    title: '[SP4] a late standby stays if no better node may take its place, and is named',
+    network: [2, 3],
+    play(play) {
+      const { standby, master } = play
+      const { node } = play.hosts.find((host) => host !== master && host !== standby)!
+      play.deciding.operate({ act: 'evict', id: 'evicted', node })
+      load(play, 1)
+      standby.clusterLoss = 0.15
+      forbid(
+        play,
+        'SP4 the last standby stays, and does not blame its master',
+        40_000,
+        () => !isStandby(play, standby) || isBlamed(play),
+      )
+      play.demand('SP4 a late standby is named', () => explainSlow(master.state)?.why.includes(standby.node) === true)
+    },
+  },
+  narrowSites: {
+    title: '[SP4] a narrow link between the sites pulls no standby to its master',
+    network: [4, 3],
+    play(play) {
+      const { world } = play
+      load(play, 8_000)
+      world.wire!.mbit = 0.8
+      const isPulled = () =>
+        [...world.authorities.values()].some((one) => !one.view()!.syncSet.some((node) => node.endsWith('n2')))
+      forbid(play, 'SP4 standbys stay at the other site', 30_000, isPulled)
+    },
+  },
+  failedTrial: {
+    title: '[PL4] after a failed trial, a healthy master stays until the broken node is cleared',
+    network: [1, 2],
+    play(play) {
+      const { master, world, deciding } = play
+      world.moves.homeAfterMs = 7_000 as Ms
+      world.moves.measure()
+      for (const what of ['master', 'on trial']) {
+        play.demand(`PL4 the node is ${what}`, () => play.master === master, 90_000)
+        master.isApiHung = true
+        play.demand('a master that does not serve is replaced', () => play.master !== master)
+        master.isApiHung = false
+      }
+      forbid(play, 'PL4 a broken node gets one trial', 110_000, () => play.master === master)
+      deciding.operate({ act: 'clear', node: master.node })
+      play.demand('PL4 a cleared node is master again', () => play.master === master)
+    },
+  },
+} satisfies Record<string, Scene>
+
+function unrepaired(when: string, network: Scene['network'], wrong: (play: Play) => readonly Host[]): Scene {
+  return {
+    title: `[GU8] no node copies a state ${when}`,
+    network,
+    play(play) {
+      const repaired = playRepairs(play)
+      miscount(play, wrong(play))
+      forbid(play, `GU8 no node copies a state ${when}`, 25_000, () => repaired.length > 0)
+    },
+  }
+}
+
+function forbid(play: Play, rule: string, forMs: number, happens: () => boolean): void {
+  const hasHappened = play.run(forMs, happens)
+  play.demand(rule, () => !hasHappened, 0)
+}
+
+function isStandby({ registry }: Play, { node }: Host): boolean {
+  return registry.syncSet.includes(node) && registry.master !== node
+}
+
+function isBlamed({ registry }: Play): boolean {
+  return registry.epoch > 1
+}
+
+function load({ world, master }: Play, bytes: number): void {
+  const write = () => {
+    world.submit(master.node, 'load', 'v'.repeat(bytes))
+    world.after(500, write)
+  }
+  write()
+  world.moves.measure()
+  world.run(3_000)
+}
+
+/** The fault ends when these nodes have noticed it. */
+function miscount(play: Play, hosts: readonly Host[]): void {
+  for (const { node } of hosts) play.world.miscount(node, miscounting(play.world.application))
+  play.demand('a wrong result is noticed', () => hosts.every(({ state }) => state.results.differing !== null))
+  for (const host of hosts) host.ownApplication = null
+}
+
+/** The daemon's `StateTaker`. Returns the growing list of the nodes that have copied a state. */
+function playRepairs({ world, hosts, stage }: Play): readonly Host[] {
+  const repaired: Host[] = []
+  const repairedAt = new Map<Host, number>()
+  const look = () => {
+    world.after(1_000, look)
+    for (const host of hosts.filter(({ alive, state }) => alive && !mayHaveToRecover(state.election))) {
+      if (selfRepair(host.state, host.context(), () => repairedAt.get(host) ?? -Infinity) !== 'now') continue
+      stage.told('repair', host.node)
+      repaired.push(host)
+      repairedAt.set(host, host.clock.wall())
+      world.kill(host.node)
+      world.repair(host.node)
+      const { resync } = host.disk
+      host.copyState(stage.hosts.reduce((a, b) => (b.disk.tip > a.disk.tip ? b : a)))
+      host.disk.resync = resync
+      world.start(host.node)
+    }
+  }
+  look()
+  world.moves.measure()
+  return repaired
+}
