@@ -47,7 +47,13 @@ export interface WorldAuthority {
   readonly clock: Clock
   readonly state: RegistryState
   readonly sessions: Map<string, NodeId>
-  readonly grants: (Token & { readonly node: NodeId; readonly recovering: boolean; readonly at: Instant })[]
+  readonly grants: (Token & {
+    readonly node: NodeId
+    readonly recovering: boolean
+    readonly at: Instant
+    /** RG13: all nodes have promised before any heard of it, so none leads under it. */
+    isOverruled?: true
+  })[]
   readonly reshaped: RecordedReshape | null
   /** Nodes whose key their owner has revoked (ID8). */
   readonly revoked: Set<NodeId>

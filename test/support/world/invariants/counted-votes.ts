@@ -25,7 +25,8 @@ export class CountedVotes {
     if (known === undefined || compareTokens(vote, known) >= 0) return
     const { grants } = this.#scene.authorities.get(vote.cluster)!
     const recovery = grants.find(
-      (grant) => grant.recovering && compareTokens(vote, grant) < 0 && compareTokens(grant, known) <= 0,
+      (grant) =>
+        grant.recovering && !grant.isOverruled && compareTokens(vote, grant) < 0 && compareTokens(grant, known) <= 0,
     )
     // RC1: old votes stay valid up to the height at which the host's own log recorded the recovering token.
     if (recovery === undefined || (known.recovering && vote.height <= learnedAt(host, known))) return

@@ -112,7 +112,8 @@ export class Promises {
     this.#completed.set(cluster, [...completed, generation])
     const witnesses = hosts.get(is.master)!.memory === 'none' ? this.#counted(cluster) : [hosts.get(is.master)!]
     const isSeen = witnesses.some(
-      ({ memory, disk: { view } }) => memory !== 'none' && view && compareTokens(view, lastGrant) >= 0,
+      ({ memory, disk: { view } }) =>
+        memory !== 'none' && view && compareTokens(view, lastGrant) >= 0 && view.epoch >= lastGrant.epoch,
     )
     if (recovery !== null && !isSeen) this.isMarkLost = true
     if (offer === undefined || was.restore?.only !== undefined || !events.some(({ event }) => event === 'restored'))
@@ -122,6 +123,8 @@ export class Promises {
       if (!this.#given.get(host)?.some(({ id }) => id === offer))
         breach('RG13 a restore needs every promise', `${offer} lacks that of ${host.node}`)
     }
+    for (const grant of authorities.get(cluster)!.grants)
+      if (grant.generation < generation && compareTokens(grant, lastGrant) > 0) grant.isOverruled = true
     const { registry: earlier } = authorities.get(cluster)!.state
     if (earlier.status !== 'founded' || !sameToken(earlier.lastGrant, lastGrant)) return
     const { recovered } = hosts.get(is.master)!.disk
