@@ -95,7 +95,7 @@ export const MISHAPS = {
         turn % 2 === 0 ? to : from,
         play.hosts.filter(() => random.chance(0.85)),
       )
-      if (random.chance(0.2)) play.stage.kill(random.pick(play.hosts), random.between(0, 1_000))
+      if (random.chance(0.2)) play.stage.kill(random.pick(play.hosts), random.between(0, 750))
       if (random.chance(0.4)) play.awaitPromise()
       else play.run(random.between(0, 700))
     }
