@@ -8,7 +8,7 @@ import { isMoveDue } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { setPeer } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { latest, registry } from './known.ts'
+import { isPromisedAway, latest, registry } from './known.ts'
 import { activeOrder, plannedFor } from './registry-orders.ts'
 import type { ElectionState, PeerState, Suspicion } from './types.ts'
 
@@ -57,7 +57,9 @@ export function suspicion(state: ElectionState, now: Instant): Suspicion | null 
   if (master === null) return null
   const lost = lostSince(state)
   if (lost !== null && now - lost >= state.config.recoverAfterMs) return { kind: 'lost', since: lost }
-  if (master.node === state.config.node) return { kind: 'own' }
+  // RG13: a grant that arrived after the promises names another master than the restored registry does.
+  const isOverruled = isPromisedAway(state, master.token) && state.view?.frozen === null
+  if ((isOverruled ? registry(state)?.master : master.node) === state.config.node) return { kind: 'own' }
   return calledOn(state, master) ?? noticed(state, master, now) ?? unfitMaster(state, now)
 }
 

@@ -128,10 +128,12 @@ export class PlannedMoves {
     const home = homeSite(config.home, nodes)
     const atHome = new Set(nodes.flatMap(({ node, site }) => (site === home ? [node] : [])))
     const time = { now: sources.now(), wallClock: sources.wallClock() }
+    const isBroken = (node: NodeId) =>
+      state.election.view?.failures?.some((one) => one.node === node && hasFailedTrial(one)) === true
     const isWell = (node: NodeId) =>
       !countsAsSlow(state, node) &&
-      waitOf(state.election.view ?? {}, node, time.wallClock) === undefined &&
-      !state.election.view?.failures?.some((one) => one.node === node && hasFailedTrial(one))
+      !isBroken(node) &&
+      waitOf(state.election.view ?? {}, node, time.wallClock) === undefined
     const isAway = home !== null && home !== config.site && isLeading(state)
     return {
       ...time,
@@ -143,7 +145,7 @@ export class PlannedMoves {
       clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
       links: new Map([...sources.links()].filter(([node]) => atHome.has(node) && isWell(node))),
-      heir: isAway ? findHeir(state, home, sources.isFull, time) : null,
+      heir: isAway ? findHeir(state, home, (node) => sources.isFull(node) || isBroken(node), time) : null,
       obstacle: isAway ? findObstacle(state, sources.blockingAlert(), time) : null,
     }
   }

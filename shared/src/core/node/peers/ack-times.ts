@@ -38,10 +38,10 @@ export function tellAckTimes(step: CurrentStep): void {
   const { guard, peers, election } = step.state
   const { ackTimes, speeds } = peers
   if (ackTimes.longest.size === 0) return
-  // A node that re-syncs is late for another reason.
+  // A node that re-syncs is late for another reason. A barred one still shows that the master's own line is good.
+  const isTimed = (node: NodeId) => election.peers.get(node)?.heartbeat?.electable || election.view?.bars.includes(node)
   const timed = [...ackTimes.longest].filter(
-    ([node]) =>
-      guard.role.kind === 'leading' && guard.role.followers.has(node) && election.peers.get(node)?.heartbeat?.electable,
+    ([node]) => guard.role.kind === 'leading' && guard.role.followers.has(node) && isTimed(node),
   )
   const times = timed.map(([node, seconds]) => {
     const median = seconds.toSorted((a, b) => b - a)[SECONDS >> 1] ?? 0

@@ -103,7 +103,10 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   const isRecorded = registry.status === 'founded' && sameToken(registry.lastGrant, grant)
   // An incomplete restore has set this mark after the grant, so the master has not ended that recovery.
   if (isRecorded && registry.recovery && sameToken(registry.recovery.lastClean.token, grant)) return registry.recovery
-  const { recovered, view } = registry.restore?.shown.get(grant.node)?.memory ?? {}
+  const view = viewOf(registry, grant.node)
+  // An earlier restore has set this mark, and has granted nothing since.
+  if (view?.lastClean && view.generation > grant.generation) return { lastClean: view.lastClean }
+  const recovered = registry.restore?.shown.get(grant.node)?.memory?.recovered
   if (recovered && sameToken(recovered, grant)) return null
   if (isRecorded) return registry.recovery
   if (!grant.recovering) return null
