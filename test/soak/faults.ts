@@ -1,5 +1,5 @@
 /** The faults that the tester injects. Each returns false if it has found nothing to strike. */
-import { chmodSync, chownSync, existsSync, readFileSync, statfsSync } from 'node:fs'
+import { chmodSync, chownSync, existsSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { signalEngine } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { DISK_SIZE, type Host, SERVICE_USER, type Typo } from './host.ts'
@@ -10,6 +10,8 @@ import { CONTROL_PLANE, type LastingFault, type World } from './world.ts'
 /** Large enough for the node's usual reserve. */
 const FILLED_BYTES = 200 * 2 ** 20
 const NIGHT_MS = 15_000
+const HSM_RESTART_MS = 15_000
+const CKR_DEVICE_ERROR = 0x30
 const NOTICE_MS = 25_000
 /** Background work raises its alert after 30 s. */
 const BACKGROUND_NOTICE_MS = 55_000
@@ -83,6 +85,21 @@ export const FAULTS: Readonly<Record<string, FaultKind>> = {
     inject: ({ hosts, variant }) =>
       strike(hosts, ({ data }) => signalEngine(data, variant === 'killed' ? 'SIGKILL' : 'SIGSTOP')),
   },
+  /** A restart ends with no operator. */
+  hsm: {
+    targets: ['node', 'cluster'],
+    variants: ['restarts', 'fails'],
+    only: 'validator',
+    needsHsm: true,
+    async inject({ world, hosts, variant }) {
+      const hasStruck = each(world, hosts, (host) => hsmAway(world, host))
+      if (variant === 'fails') return hasStruck
+      await sleep(HSM_RESTART_MS)
+      for (const fault of world.faults)
+        if (fault.act === 'fix-hsm' && hosts.includes(fault.hosts[0]!)) world.undo(fault)
+      return hasStruck
+    },
+  },
 }
 
 function strike(hosts: readonly Host[], fault: (host: Host) => void): boolean {
@@ -121,6 +138,20 @@ function fullDisk(host: Host): Pending {
       resize(DISK_SIZE)
       system('rm', '-f', `${host.data}/other-program`)
     },
+  }
+}
+
+function hsmAway(world: World, host: Host): Pending {
+  const file = world.path('chain/hsm', host.name, 'result')
+  return {
+    name: `the HSM of ${host.name} is away`,
+    hosts: [host],
+    act: 'fix-hsm',
+    begin() {
+      writeFileSync(file, String(CKR_DEVICE_ERROR))
+      return true
+    },
+    undo: () => rmSync(file),
   }
 }
 

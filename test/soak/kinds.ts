@@ -9,6 +9,7 @@ export interface Kind {
   readonly variants?: readonly string[]
   /** Absent: it fits both kinds of network. */
   readonly only?: 'ledger' | 'validator'
+  readonly needsHsm?: true
   /** It is drawn only after this operation. */
   readonly after?: string
 }

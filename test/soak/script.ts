@@ -17,6 +17,10 @@ export interface Layout {
   readonly from?: string
   /** The only cluster signs for a CometBFT validator. */
   readonly isValidator: boolean
+  /** Where the validator's key is, if not in a file. */
+  readonly key?: 'hsm'
+  /** The validator's chain stands without it. */
+  readonly vote?: 'needed'
 }
 
 export interface Step {
@@ -43,8 +47,10 @@ export function lineText(line: readonly Step[]): string {
 }
 
 export function scriptText({ layout, lines, follows }: Script): string {
-  const { sizes, arbiter, durability, from, isValidator } = layout
-  const values = Object.entries({ ...sizes, arbiter, durability, from }).filter(([, value]) => value !== undefined)
+  const { sizes, arbiter, durability, from, key, vote, isValidator } = layout
+  const values = Object.entries({ ...sizes, arbiter, durability, from, key, vote }).filter(
+    ([, value]) => value !== undefined,
+  )
   const head = [isValidator ? 'validator' : 'network', ...values.map((pair) => pair.join('='))].join(' ')
   return [head, ...lines.map(lineText), ...(follows.length > 0 ? [`follows ${follows.join(', ')}`] : [])].join('\n')
 }
@@ -56,10 +62,9 @@ export function parseScript(text: string): Script {
     .map((line) => line.replace(/#.*/, '').trim())
     .filter(Boolean)
   const [kind, ...words] = head.split(/\s+/)
-  const { arbiter, durability, from, ...sizes } = Object.fromEntries(words.map((word) => word.split('='))) as Record<
-    string,
-    string
-  >
+  const { arbiter, durability, from, key, vote, ...sizes } = Object.fromEntries(
+    words.map((word) => word.split('=')),
+  ) as Record<string, string>
   const isSize = ([cluster, size]: [string, string]) => /^c\d$/.test(cluster) && /^[23]$/.test(size)
   if ((kind !== 'network' && kind !== 'validator') || !('c1' in sizes) || !Object.entries(sizes).every(isSize))
     throw new Error(`a script begins like "network c1=3 c2=2", not "${head}"`)
@@ -70,6 +75,8 @@ export function parseScript(text: string): Script {
       ...(arbiter && { arbiter }),
       ...(durability && { durability }),
       ...(from && { from }),
+      ...(key === 'hsm' && { key }),
+      ...(vote === 'needed' && { vote }),
       isValidator: kind === 'validator',
     },
     lines: rest.filter((line) => !isFollows(line)).map((line) => line.split('+').map(parseStep)),

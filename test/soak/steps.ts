@@ -29,7 +29,7 @@ export function checkScript({ layout, lines }: Script): void {
 
 export function drawScript(seed: number, count: number, isValidator: boolean): Script {
   const random = new Random(seed)
-  const layout = isValidator ? { sizes: { c1: 3 }, arbiter: 'c1', isValidator } : drawLayout(random)
+  const layout = isValidator ? validatorLayout(seed) : drawLayout(random)
   const drawn = new Set<string>()
   const deck = (kinds: Readonly<Record<string, Kind>>) => {
     let left: string[] = []
@@ -108,6 +108,18 @@ function drawLayout(random: Random): Layout {
   }
 }
 
-function fits({ only }: Kind, { isValidator }: Layout): boolean {
+/** Four consecutive seeds have every combination. */
+function validatorLayout(seed: number): Layout {
+  return {
+    sizes: { c1: 3 },
+    arbiter: 'c1',
+    isValidator: true,
+    ...(seed % 2 === 1 && { key: 'hsm' }),
+    ...(seed % 4 >= 2 && { vote: 'needed' }),
+  }
+}
+
+function fits({ only, needsHsm }: Kind, { isValidator, key }: Layout): boolean {
+  if (needsHsm && key !== 'hsm') return false
   return only === undefined || (only === 'validator') === isValidator
 }

@@ -5,6 +5,7 @@ import type { NodeFiles } from '../../node-runtime/src/operator/network/init.ts'
 import { CometbftChain } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { neededCometbft } from '../../node-runtime/src/trial/local-network/cometbft/program.ts'
 import { SignedPlaces } from '../../node-runtime/src/trial/local-network/cometbft/signatures.ts'
+import { giveHsm } from '../support/engines/softhsm.ts'
 import { type HostFiles, SERVICE_USER } from './host.ts'
 import { system, within } from './process.ts'
 import { Violation } from './violation.ts'
@@ -31,17 +32,19 @@ export class Validator {
     // The user of the nodes may be unable to reach the original.
     const program = world.path('cometbft')
     copyFileSync(neededCometbft(), program)
+    const others = world.layout.vote === 'needed' ? OTHERS.slice(0, 1) : OTHERS
     const validators = {
       c1: nodes.map(({ node }) => node),
-      ...Object.fromEntries(OTHERS.map((name) => [name, [name]])),
+      ...Object.fromEntries(others.map((name) => [name, [name]])),
     }
     const chain = await CometbftChain.create(world.path('chain'), validators, BLOCK_MS, program)
     for (const [at, { node, folder }] of nodes.entries()) {
       const configFile = join(folder, 'baton.toml')
       chain.giveTo({ node, folder, configFile, founder: at === 0 } as NodeFiles)
     }
+    if (world.layout.key === 'hsm') giveHsm(nodes, world.path('chain/hsm'))
     system('chown', '-R', String(SERVICE_USER), world.path('chain'))
-    for (const name of OTHERS) chain.start(name)
+    for (const name of others) chain.start(name)
     return new Validator(chain, nodes)
   }
 

@@ -1,7 +1,7 @@
 /** A token of SoftHSM with a validator's key. */
 import { execFileSync } from 'node:child_process'
 import { createPrivateKey } from 'node:crypto'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const MODULE = '/usr/lib/softhsm/libsofthsm2.so'
@@ -28,6 +28,28 @@ export function softHsm(folder: string, key: string): string {
   return settings
 }
 
-export function keyUri(pinFile: string): string {
-  return `pkcs11:token=${TOKEN};object=${OBJECT}?module-path=${MODULE}&pin-source=${pinFile}`
+export function keyUri(pinFile: string, module = MODULE): string {
+  return `pkcs11:token=${TOKEN};object=${OBJECT}?module-path=${module}&pin-source=${pinFile}`
+}
+
+/** Builds `hsm-shim.c` for the token in this folder, and returns the library. */
+export function shimIn(folder: string): string {
+  const names = Object.entries({ FOLDER: folder, MODULE, PIN }).map(([name, value]) => `-D${name}="${value}"`)
+  const library = join(folder, 'shim.so')
+  execFileSync('cc', ['-shared', '-fPIC', ...names, '-o', library, join(import.meta.dirname, 'hsm-shim.c')])
+  return library
+}
+
+/** Moves the key that `CometbftChain.giveTo` has given to the first node into a token with a shim for each node, at `tokens/NODE`. */
+export function giveHsm(nodes: readonly { node: string; folder: string }[], tokens: string): void {
+  const keyFile = join(nodes[0]!.folder, 'validator.key.json')
+  const key = readFileSync(keyFile, 'utf8')
+  rmSync(keyFile)
+  for (const { node, folder } of nodes) {
+    const [token, config] = [join(tokens, node), join(folder, 'baton.toml')]
+    softHsm(token, key)
+    writeFileSync(join(folder, 'hsm.pin'), PIN, { mode: 0o600 })
+    const lines = `key = "${keyUri('hsm.pin', shimIn(token))}"\npublicKey = "${JSON.parse(key).pub_key.value}"`
+    writeFileSync(config, readFileSync(config, 'utf8').replace(/^key = .*validator.key.json"$/m, lines))
+  }
 }

@@ -1,4 +1,4 @@
-/** A validator on three hosts that are their own arbiter, beside three plain validators. */
+/** A validator on three hosts that are their own arbiter, beside plain validators. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { sharePaths } from '../../../node-runtime/src/daemon/engines/shares/share-paths.ts'
@@ -12,7 +12,12 @@ const BOUND_MS = 120_000
 
 export type ThreeHosts = Awaited<ReturnType<typeof threeHosts>>
 
-export async function threeHosts(blockMs: number, preset: 'lan' | 'metro') {
+export async function threeHosts(
+  blockMs: number,
+  preset: 'lan' | 'metro',
+  plain: readonly string[] = PLAIN,
+  beforeStart?: (chain: CometbftChain, files: E2eNetwork['files']) => Promise<void>,
+) {
   let chain!: CometbftChain
   const network = await E2eNetwork.start({
     clusters: [3],
@@ -20,14 +25,16 @@ export async function threeHosts(blockMs: number, preset: 'lan' | 'metro') {
     preset,
     policy: { durability: 'required', settleTimeMs: 10, switchesPerHour: 3_600, recoverAfterMs: 10_000 },
     release: () => chain?.stop(),
-    async prepare({ folder, nodes }) {
+    async prepare(files) {
+      const { folder, nodes } = files
       const validators = {
         c1: nodes.map(({ node }) => node),
-        ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
+        ...Object.fromEntries(plain.map((name) => [name, [name]])),
       }
       chain = await CometbftChain.create(join(folder, 'chain'), validators, blockMs)
       for (const node of nodes) chain.giveTo(node)
-      for (const name of PLAIN) chain.start(name)
+      await beforeStart?.(chain, files)
+      for (const name of plain) chain.start(name)
     },
   })
   const { nodes } = network.files

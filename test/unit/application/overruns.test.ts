@@ -90,6 +90,26 @@ test('[HO6] one end of the node bans the sender for an hour, and two ban the act
   ])
 })
 
+test('[HO6] an end in an ordinary call bans only its transaction, unless it is the fifth within an hour', () => {
+  const refused = (length: number, now: number) => {
+    const deaths = Array.from({ length }, (_, at) => ({
+      id: 'of eve',
+      sender: 'eve',
+      entry: 'plan',
+      at,
+      wasOrdinary: true,
+    }))
+    return [call('eve'), call('eve', 'put', 'next'), call('ann')].map(
+      (one) => new Overruns(deaths).allow(one, 'admit', now) instanceof Overrun,
+    )
+  }
+  expect([refused(4, 9), refused(5, 9), refused(5, 3_600_000)]).toEqual([
+    [true, false, false],
+    [true, true, true],
+    [true, false, false],
+  ])
+})
+
 test.each([1, 2, 9])('[LE55] pages of %i rows give the rows from before the last block', async (size) => {
   const [old, now] = [Uint8Array.of(0), Uint8Array.of(1)]
   const rows = [2, 3, 4, 6].map((key) => [key, now] as const)

@@ -5,11 +5,13 @@ import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { lastHang, takeDeaths } from '../../../node-runtime/src/daemon/host/last-ends.ts'
+import { watchMainThread } from '../../../node-runtime/src/daemon/host/thread-watch.ts'
 import { testChain } from '../../../node-runtime/src/operator/application/test-chain.ts'
 import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
+import { PULSE, Pulse } from '../../../node-runtime/src/platform/program/pulse.ts'
 
 const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
 const SAMPLES = join(SOURCES, '../samples/shipments')
@@ -52,8 +54,29 @@ test('[HO6] a main thread that hangs is ended, with its stack and its call', () 
   ])
 }, 60_000)
 
+test.each([
+  [1_000, 63, true],
+  [1_400, 0, false],
+  [100, 64, false],
+])(
+  '[HO6] a call that has taken %i ms and %i MiB at the end of its process was ordinary: %s',
+  (ms, mib, wasOrdinary) => {
+    const [own, pulse] = [mkdtempSync(join(folder, 'call-')), new Pulse(new SharedArrayBuffer(PULSE.memory.byteLength))]
+    vi.useFakeTimers()
+    vi.spyOn(process.memoryUsage, 'rss')
+      .mockReturnValueOnce(2 ** 30)
+      .mockReturnValue(2 ** 30 + mib * 2 ** 20)
+    onTestFinished(() => void vi.useRealTimers().restoreAllMocks())
+    pulse.noteModule()
+    pulse.enter('m', 't', 's')
+    onTestFinished(watchMainThread(pulse, own, {}))
+    vi.advanceTimersByTime(ms)
+    expect(takeDeaths(own).last).toMatchObject({ id: 't', wasOrdinary })
+  },
+)
+
 /** The two threads of a node, with a limit of 1 s. Each part is the body of a function. */
-function threads(name: string, { main = '', api = '', apiHangMs = 1_000 }): string {
+function threads(name: string, { main = '', api = '', apiHangMs = 1_000, hasOthers = false }): string {
   return written(
     `${name}.mjs`,
     `import { mkdirSync } from 'node:fs'
@@ -64,6 +87,9 @@ function threads(name: string, { main = '', api = '', apiHangMs = 1_000 }): stri
     mkdirSync(folder, { recursive: true })
     PULSE.noteModule()
     if (parentPort === null) {
+      const other = () => new Worker('setInterval(() => {}, 1e6)', { eval: true })
+      // The inspector gives no number to a thread that has ended.
+      if (${hasOthers}) await [other(), other()][0].terminate()
       const worker = new Worker(import.meta.filename, { workerData: PULSE.memory }).on('message', function onMain() {
         const hangs = (sentence, where) => process.exit(console.log(JSON.stringify({ sentence, where })))
         watchApiThread(PULSE, { folder, threadId: worker.threadId, hangs }, ${apiHangMs})
@@ -78,8 +104,8 @@ function threads(name: string, { main = '', api = '', apiHangMs = 1_000 }): stri
   )
 }
 
-test('[HO6] an API thread that hangs is reported with its stack, and gets twice the time after the next start', () => {
-  const script = threads('api-hangs', { api: 'for (;;);' })
+test('[HO6] an API thread that hangs among other threads is reported with its own stack, and gets twice the time after the next start', () => {
+  const script = threads('api-hangs', { api: 'for (;;);', hasOthers: true })
   expect([run([script]), run([script])].map(({ stdout }) => JSON.parse(stdout))).toEqual(
     [1, 2].map((s) => ({ sentence: `the API thread has hung for ${s} s`, where: expect.stringContaining('onApi') })),
   )

@@ -75,6 +75,18 @@ test('[CLI27] each host gets the settings and peers of the validator, with keys 
   await expect(init()).rejects.toThrow('nothing was written')
 })
 
+test.each([
+  ['399ms', '5ms'],
+  ['400ms', '100ms'],
+])('[CLI27] with a timeout_commit of %s, the daemons gossip every %s', async (commit, gossip) => {
+  const consensus = `[consensus]\ntimeout_commit = "${commit}"\npeer_gossip_sleep_duration = "100ms"`
+  write('old/config/config.toml', `${read('old/config/config.toml')}\n${consensus}`)
+  await init()
+  expect(parse(read('out/nodes/n2/engine/config/config.toml')).consensus).toMatchObject({
+    peer_gossip_sleep_duration: gossip,
+  })
+})
+
 /** The old daemon has a remote signer, and its RPC shows this validator; null: it does not answer. */
 async function signsRemotely(validator: string | null): Promise<string> {
   const sync_info = { earliest_block_height: 1, latest_block_height: 9, latest_block_time: '', catching_up: false }

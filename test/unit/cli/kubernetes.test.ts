@@ -218,6 +218,24 @@ test('the kustomization lists only files for version control, and the command sa
   expect(printed.mock.calls.join()).toContain(`kubectl apply --server-side -f ${out}/secrets.yaml`)
 })
 
+test('a node and its backup have one SELinux level, except on OpenShift', () => {
+  const levels = (options: object) =>
+    readFileSync(join(written(['no'], options).out, 'node-no.yaml'), 'utf8').match(
+      /(?<=seLinuxOptions:\s+level: "?)s0:c\d+,c\d+/g,
+    )
+  const both = levels({})!
+  expect([both, levels({ openshift: true })]).toEqual([[both[0], both[0]], null])
+})
+
+test('the network policy has the port numbers of all nodes of the cluster', () => {
+  const file = join(folderOf('1e3'), 'baton.toml')
+  const before = readFileSync(file, 'utf8')
+  onTestFinished(() => put(file, before))
+  put(file, before.replaceAll('far.example.org:71', 'far.example.org:72'))
+  const { ingress } = written(['no', '1e3']).find('NetworkPolicy', 'on').spec
+  expect(ingress).toMatchObject([7100, 7101].map((port) => ({ ports: [{ port }, { port: port + 100 }] })))
+})
+
 test('for OpenShift, no pod names a user or a group', () => {
   const manifests = (options: object) => readFileSync(join(written(['no'], options).out, 'node-no.yaml'), 'utf8')
   const named = (text: string) => text.match(/(runAsUser|runAsGroup|fsGroup):|runAsNonRoot: true/g)
@@ -260,9 +278,9 @@ test('the network policy opens the API only to nodes and named clients, and Prom
   expect(podSelector).toEqual(find('PodDisruptionBudget', 'on').spec.selector)
   const clients = { matchLabels: { 'baton/api-client': 'true' } }
   expect(ingress).toEqual([
-    { ports: [{ port: 'peer' }, { port: 'daemon' }] },
+    { ports: [{ port: 7100 }] },
     {
-      ports: [{ port: 'api' }],
+      ports: [{ port: 7101 }],
       from: [
         { podSelector: { matchLabels: { 'app.kubernetes.io/name': 'baton' } } },
         { podSelector: clients },

@@ -17,7 +17,8 @@ import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/comet
 import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
 import { SignerLink } from '../../../node-runtime/src/daemon/engines/cometbft/link/signer-link.ts'
 import { readAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
-import { extensionSignBytes } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
+import { RecentVotes } from '../../../node-runtime/src/daemon/engines/cometbft/recent-votes.ts'
+import { extensionSignBytes, VOTE } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
 import { cometbftSigner, signWithKey } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-signer-'))
@@ -93,6 +94,33 @@ test('[SG1] a vote extension of 1 MiB is signed, and no answer is longer than Co
   expect(key.verify(extensionSignBytes(new Message(vote), ask.chain), signature)).toBe(true)
   expect(Math.max(signed.length, ask.refused('no').length)).toBeLessThan(10 * 1_024)
 })
+
+test.each([2_100, 9_000, 2 ** 20])(
+  '[SG15] a standby has a vote with an extension of %i bytes before its log entry, and its signatures with the next request',
+  async (bytes) => {
+    const standby = new RecentVotes(() => undefined)
+    const master = cometbftSigner({
+      key,
+      signing: signWithKey(key),
+      votes: new RecentVotes((request, answered) => standby.heard(request, answered)),
+      async ask({ date }, beforeLogWrite) {
+        beforeLogWrite!(date)
+        expect(standby.at(7)).toHaveLength(1)
+        return { signs: true, date }
+      },
+      onAnswered: () => undefined,
+    })
+    const request = new Message(new Message(requestOf('precommit')).bytes(3))
+    const vote = messageOf([...new Message(request.bytes(1)).fields, bytesField(VOTE.extension, new Uint8Array(bytes))])
+    standby.heard(Uint8Array.of(0xff), new Uint8Array(0))
+    await master(messageOf([bytesField(3, messageOf([...request.fields, bytesField(1, vote)]))]))
+    expect([standby.at(7)[0]!.signed, standby.at(6)]).toEqual([null, []])
+    await master(requestOf('proposal'))
+    const signed = new Message(standby.at(7)[0]!.signed!)
+    expect(signed.bytes(VOTE.extension).length).toBe(bytes)
+    expect(key.verify(extensionSignBytes(signed, request.text(2)), signed.bytes(VOTE.extensionSignature))).toBe(true)
+  },
+)
 
 test('a refusal names the last signature, and CometBFT reads it as an error', async () => {
   const last = { height: 9, round: 0, step: 'prevote' } as const

@@ -56,6 +56,7 @@ async function toldOf(program: string, ...args: string[]): Promise<readonly stri
 
 test.each([
   ['Usage:\\n\\033[31mUPGRADE NEEDED\\033[0m\\n', 'UPGRADE NEEDED'],
+  ['Error: UPGRADE NEEDED\\nUsage:\\n  --home string\\n', 'Error: UPGRADE NEEDED'],
   ['started\\npanic: wrong hash\\n\\nmain.go:12\\n', 'panic: wrong hash'],
 ])('[SG6] a daemon that fails after %j is reported with its own reason', async (output, reason) => {
   const said = await toldOf('sh', '-c', `printf '${output}' >&2; exit 1`)

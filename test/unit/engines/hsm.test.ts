@@ -7,11 +7,12 @@ import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { standInKey, validatorKeyOf } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { HsmKey } from '../../../node-runtime/src/daemon/engines/hsm/hsm-key.ts'
 import { formatKeyUri, type HsmObject, parseKeyUri } from '../../../node-runtime/src/daemon/engines/hsm/key-uri.ts'
-import { keyUri, MODULE, PIN, softHsm } from '../../support/engines/softhsm.ts'
+import { keyUri, MODULE, PIN, shimIn, softHsm } from '../../support/engines/softhsm.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const KEY = standInKey()
 const VALIDATOR = validatorKeyOf(KEY, 'the key')
+const CKR = { FUNCTION_FAILED: 6, DEVICE_ERROR: 0x30, PIN_INCORRECT: 0xa0, SESSION_COUNT: 0xb1 }
 const TEXT = Buffer.from('a vote')
 let folder: string
 
@@ -30,6 +31,11 @@ async function tested(more: Partial<HsmObject> = {}, validator = VALIDATOR): Pro
   return key
 }
 
+/** Writes a file of `hsm-shim.c`, or the PIN. */
+const set = (file: string, value: number | string) => writeFileSync(join(folder, file), String(value))
+const calls = () => readFileSync(join(folder, 'calls'), 'utf8')
+const logins = () => calls().split('login').length - 1
+
 /** The process that the last key has started. */
 function childPid(): number {
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ')
@@ -43,6 +49,8 @@ test('[SG14] a token makes the signatures of the whole key, also for a large vot
 
 test.each([
   [{ token: 'other' }, 'the HSM token other is missing'],
+  [{ serial: 'other' }, 'the HSM token validator is missing'],
+  [{ id: '%02' }, 'the HSM token validator has no private key consensus'],
   [{ object: 'other' }, 'the HSM token validator has no private key other'],
   [{ module: '/nowhere.so' }, 'the HSM token validator cannot be reached by /nowhere.so'],
   [{ pinFile: '/nowhere' }, 'the HSM token validator needs a PIN, and /nowhere cannot be read'],
@@ -100,59 +108,84 @@ test('[SG14] a token is slow after three slow signatures in a row, and still sig
   expect([problems[0], problems[2]]).toEqual([null, 'the HSM token validator takes more than 250 ms for a signature'])
 })
 
-test('[SG14] a PIN is not tried again after a login that the token has not answered, and only once if it has worked before', async () => {
-  // A library that passes every call to SoftHSM. While the file `fails` exists, it notes each login, and returns CKR_FUNCTION_FAILED.
-  const [source, module, fails] = ['proxy.c', 'proxy.so', 'fails'].map((name) => join(folder, name)) as [
-    string,
-    string,
-    string,
-  ]
-  writeFileSync(
-    source,
-    `#include <dlfcn.h>
-    #include <fcntl.h>
-    #include <string.h>
-    #include <unistd.h>
-    static void *list[69];
-    static long (*real)(long, long, void *, long);
-    static long login(long a, long b, void *c, long d) {
-      if (access("${fails}.device", F_OK) == 0) return 0x30;
-      int file = open("${fails}", O_WRONLY | O_APPEND);
-      return file < 0 ? real(a, b, c, d) : 5 + write(file, "x", 1);
-    }
-    long C_GetFunctionList(void **result) {
-      void *own;
-      ((long (*)(void **))dlsym(dlopen("${MODULE}", RTLD_NOW | RTLD_DEEPBIND), "C_GetFunctionList"))(&own);
-      memcpy(list, own, sizeof list);
-      real = list[19];
-      list[19] = login;
-      *result = list;
-      return 0;
-    }`,
-  )
-  execFileSync('cc', ['-shared', '-fPIC', '-o', module, source])
-  const proven = await tested({ module })
-  // CKR_DEVICE_ERROR says nothing against a PIN that has worked.
-  writeFileSync(`${fails}.device`, '')
-  process.kill(childPid(), 'SIGKILL')
-  for (let count = 0; count < 4; count++) await proven.test()
-  rmSync(`${fails}.device`)
-  await proven.test()
-  expect(proven.problem).toBeNull()
-  writeFileSync(fails, '')
-  process.kill(childPid(), 'SIGKILL')
-  for (let count = 0; count < 2; count++) await proven.test()
-  expect([proven.problem, readFileSync(fails, 'utf8')]).toEqual([expect.stringContaining('CKR_FUNCTION_FAILED'), 'x'])
-  for (let count = 0; count < 3; count++) await proven.test()
-  expect([proven.problem, readFileSync(fails, 'utf8')]).toEqual([expect.stringContaining('tries a PIN once'), 'xx'])
-  rmSync(/delete (\S+) to try/.exec(proven.problem!)![1]!)
-  writeFileSync(fails, '')
-  for (const key of [await tested({ module }), await tested({ module })]) await key.test()
-  expect(readFileSync(fails, 'utf8')).toBe('x')
+test('[SG14] no outage bans a PIN that has worked, also across a restart, and the pauses grow up to 9 s', async () => {
+  const module = shimIn(folder)
+  await tested({ module })
+  set('result', CKR.FUNCTION_FAILED)
+  const key = await tested({ module })
+  for (const pauseMs of [3_000, 6_000, 9_000]) {
+    await key.test()
+    expect([key.problem, key.pauseMs]).toEqual([
+      'the HSM token validator fails in C_Login with CKR_FUNCTION_FAILED',
+      pauseMs,
+    ])
+  }
+  set('result', 0)
+  await key.test()
+  expect([key.problem, key.pauseMs]).toEqual([null, 3_000])
+})
+
+test('[SG14] a new PIN outlasts errors of the device and of its sessions, and is not tried again after an unclear answer', async () => {
+  const module = shimIn(folder)
+  for (const name of ['DEVICE_ERROR', 'SESSION_COUNT', 'FUNCTION_FAILED'] as const) {
+    set('result', CKR[name])
+    expect((await tested({ module })).problem).toContain(`fails in C_Login with CKR_${name}`)
+  }
+  set('result', 0)
+  expect([(await tested({ module })).problem, logins()]).toEqual([expect.stringContaining('tries a PIN once'), 3])
+})
+
+test('[SG14] a PIN that has worked is tried once when the token refuses it, and never as the last try', async () => {
+  const module = shimIn(folder)
+  const key = await tested({ module })
+  set('result', CKR.PIN_INCORRECT)
+  for (let count = 0; count < 4; count++) await key.test()
+  expect([(await tested({ module })).problem, logins()]).toEqual([expect.stringContaining('tries a PIN once'), 2])
+  rmSync(join(folder, 'data/wrong-pins'))
+  set('flags', 0x20004)
+  await key.test()
+  expect([key.problem, logins()]).toEqual([expect.stringContaining('does not risk locking'), 2])
+})
+
+test('[SG14] a token that signs only short texts counts as working, and its limit is found in one session', async () => {
+  const key = await tested({ module: shimIn(folder) })
+  expect(await key.longestText()).toBeNull()
+  set('longest', 2_048)
+  expect(await key.sign([TEXT, Buffer.alloc(2_049)])).toMatch(/no vote extension of 2049 bytes.*CKR_DATA_LEN_RANGE/)
+  expect([key.problem, await key.longestText(), logins()]).toEqual([null, 2_048, 1])
+})
+
+test.each(['consensus', 'missing'])(
+  '[SG14] the session for the key "%s" is closed at the end of a stop',
+  async (object) => {
+    // A busy machine must not look like a library that hangs.
+    const limit = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(new AbortController().signal)
+    onTestFinished(() => limit.mockRestore())
+    await (await tested({ module: shimIn(folder), object })).stop()
+    expect(calls()).toBe('login logout finalize ')
+  },
+)
+
+test('[SG14] an empty PIN is never tried, and suits a token that needs no login; serial, model and id find the key', async () => {
+  set('pin', '')
+  set('calls', '')
+  const key = await tested({ module: shimIn(folder), serial: '4711', model: 'SoftHSM v2', id: '%01' })
+  expect(key.problem).toContain('is empty')
+  set('flags', 0)
+  await key.test()
+  expect([await key.sign([TEXT]), logins()]).toEqual([[VALIDATOR.sign(TEXT)], 0])
 })
 
 test('[SG14] a URI keeps any label, and is refused without quoting a PIN', () => {
-  const object = { module: '/a b/lib.so', token: 'a;b?c&d=é%', object: 'k/1', pinFile: 'pin' }
+  const object = {
+    module: '/a b/lib.so',
+    token: 'a;b?c&d=é%',
+    object: 'k/1',
+    pinFile: 'pin',
+    serial: '1;2',
+    model: 'a b',
+    id: '%ff%00a',
+  }
   expect(parseKeyUri(formatKeyUri(object))).toEqual(object)
   expect(parseKeyUri(keyUri('file:///run/pin'))).toMatchObject({ pinFile: '/run/pin' })
   const wrong = [`${keyUri('pin')}&pin-value=${PIN}`, 'pkcs11:token=a', keyUri('%'), `${keyUri('pin')}&${PIN}`]

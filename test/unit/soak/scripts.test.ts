@@ -32,7 +32,6 @@ const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   decide: 'it names a page for a person to read',
   'baton failover': 'its cause needs a master that does not check its disk at a start, as this version does (RG2)',
   'baton explain': 'it changes nothing',
-  'fix-hsm': 'the tester draws no HSM',
   'baton cometbft start': 'the tester stops no engine by command',
 }
 
@@ -83,6 +82,7 @@ test.each([
   ['network c1=2\nreboot c1', 'there is no step "reboot"'],
   ['network c1=2\nroll c2', 'does not fit'],
   ['network c1=2\nengine c1/master hangs', 'does not fit'],
+  ['validator c1=3\nhsm c1 fails', 'does not fit'],
   ['network c1=2\ntypo c1 port', 'has the variants'],
 ])('the script %j is refused with its cause', (text, cause) => {
   expect(() => checkScript(parseScript(text))).toThrow(cause)
