@@ -19,6 +19,8 @@ export const OTHERS = ['v2', 'v3', 'v4']
 const NODES = ['n1', 'n2', 'n3']
 const BOUND_MS = 120_000
 const run = promisify(execFile)
+const status = async (port: number) =>
+  (await (await fetch(`http://127.0.0.1:${port + 1}/v1/status`)).json()) as NodeStatus
 
 export class SdkChain {
   chain!: CometbftChain
@@ -118,19 +120,18 @@ export class SdkChain {
     return must(this.types('cometbft adopt', { 'baton.toml': this.nodes[0]!.files.configFile }, '--yes'))
   }
 
-  switchFrom(master: NodeProcess): Promise<string> {
-    return must(this.types('switchover', { n1: master === this.nodes[0] ? 'n2' : 'n1' }))
+  async switchFrom(master: NodeProcess): Promise<string> {
+    const { node, syncSet } = await status(this.#ports[this.nodes.indexOf(master)]!)
+    return must(this.types('switchover', { n1: syncSet.find((other) => other !== node)! }))
   }
 
   /** Waits until every node could take over. */
   master(): Promise<NodeProcess> {
-    const status = async (port: number) =>
-      (await (await fetch(`http://127.0.0.1:${port + 1}/v1/status`)).json()) as NodeStatus
     return waitFor('three ready nodes', BOUND_MS, async () => {
       const all = await Promise.all(this.#ports.map(status)).catch(() => [])
       const isReady = all.every(
         ({ electable, syncSet, engine }) =>
-          electable && syncSet.length > 1 && (engine?.problem?.includes('adopt') ?? true),
+          electable && syncSet.length === 2 && (engine?.problem?.includes('adopt') ?? true),
       )
       return isReady ? this.nodes[all.findIndex(({ role }) => role === 'master')] : undefined
     })
