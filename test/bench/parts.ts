@@ -11,6 +11,7 @@ import { measureClientOutages } from './client-outage.ts'
 import { measureCometbft } from './cometbft.ts'
 import { measureCometbftFaults } from './cometbft-faults.ts'
 import { measureShares } from './cometbft-shares.ts'
+import { measureCosmosSdk } from './cosmos-sdk.ts'
 import { measureCost } from './cost.ts'
 import { firstRunRows, measureFirstRun } from './first-run.ts'
 import { measureFootprint } from './footprint.ts'
@@ -144,6 +145,13 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
   'cometbft-faults': part(
     ({ faultMinutes, faultPreset }) => measureCometbftFaults(faultMinutes, faultPreset),
     rows.cometbftFaultRows,
+  ),
+  'cosmos-sdk': part(
+    ({ runs }) => measureCosmosSdk(runs),
+    (all) =>
+      Object.entries(all).map(([fault, missed]) =>
+        rows.amount(`Cosmos SDK, ${fault} → missed, at most`, Math.max(...missed), 'blocks'),
+      ),
   ),
   'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
   verifier: part(

@@ -123,7 +123,7 @@ export const FULL = fullParts()
 function fullParts(): readonly Part[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
-  const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork', 'cometbft-no-key')
+  const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork', 'cometbft-no-key', 'cometbft-steps')
   const java = long('java-*', 'generated-clients')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-0.40', 'cometbft-1.0'] as const
   const named: readonly Part[] = [
@@ -150,10 +150,11 @@ function fullParts(): readonly Part[] {
     { name: 'speed', commands: [`${BENCH} against-release`, `${BENCH} rate-against-release`] },
     {
       name: 'soak',
-      needs: ['iproute2', 'nftables', 'cometbft-0.38'],
+      needs: ['iproute2', 'nftables', 'cometbft-0.38', 'softhsm'],
       commands: [
         ...[
           'remedies',
+          'hsm',
           'two-disks',
           'old-data',
           'two-causes',
@@ -186,6 +187,7 @@ function fullParts(): readonly Part[] {
       files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts]),
     },
     { name: 'hosts', needs: [...versions, 'softhsm'], files: hosts },
+    { name: 'cosmos', needs: ['cometbft-0.38', 'sdkd'], files: long('cosmos-sdk') },
     { name: 'hangs', needs: versions, files: hangs },
     { name: 'votes', needs: versions, files: votes },
     {

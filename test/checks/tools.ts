@@ -25,6 +25,7 @@ const TOOLS = {
   'cometbft-0.39': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v0.39.4'), process.env.COMETBFT_039),
   'cometbft-0.40': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v0.40.1'), process.env.COMETBFT_040),
   'cometbft-1.0': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v1.0.1'), process.env.COMETBFT_1),
+  sdkd: kept('sdkd-0.53.9', 'v1/sdkd', `'${join(import.meta.dirname, '../support/engines/sdkd/build.sh')}'`),
   etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
   nginx: unpacked(['nginx'], 'nginx'),
   promtool: unpacked(['promtool'], 'prometheus'),
@@ -104,7 +105,7 @@ export function toolEnvironment(): Record<'PATH' | 'PYTHONPATH' | `COMETBFT${'' 
 }
 
 /** Of a tool that is not in PATH. */
-export function toolPath(name: 'syft' | 'node-18' | 'debian-root' | 'baton-0.3.0'): string {
+export function toolPath(name: 'sdkd' | 'syft' | 'node-18' | 'debian-root' | 'baton-0.3.0'): string {
   return TOOLS[name].programs[0]!
 }
 

@@ -7,8 +7,8 @@ const OUTPUT_CHARACTERS = 16_000
 const LINE_CHARACTERS = 300
 /** A process that it leaves running may keep its output open. */
 const LAST_OUTPUT_MS = 100
-/** A program in Go writes its stack after this line. */
-const PANIC = /^panic: .*/m
+/** A program in Go writes its stack, or its usage, after this line. */
+const REASON = /^panic: .*|^Error: .*(?=\nUsage:)/m
 
 /** Call the result after the exit of the process. It gives an empty text if there was no output. */
 export function watchLastLine(child: ChildProcess): () => Promise<string> {
@@ -27,5 +27,5 @@ export function watchLastLine(child: ChildProcess): () => Promise<string> {
 
 export function lastLineOf(output: string): string {
   const text = stripVTControlCharacters(output).trim()
-  return (PANIC.exec(text)?.[0] ?? text.split('\n').at(-1)!).slice(0, LINE_CHARACTERS)
+  return (REASON.exec(text)?.[0] ?? text.split('\n').at(-1)!).slice(0, LINE_CHARACTERS)
 }

@@ -105,6 +105,11 @@ export function voteIn(answer: Uint8Array, request: Uint8Array): Uint8Array | nu
   return messageOf([...signed.fields, ...leftOut].sort((a, b) => a.number - b.number))
 }
 
+/** CometBFT drops that signature from its own vote in a chain without extensions, and refuses a peer's vote that has it. */
+export function withoutExtensionSignature(vote: Uint8Array): Uint8Array {
+  return messageOf(new Message(vote).fields.filter(({ number }) => number !== VOTE.extensionSignature))
+}
+
 /** The bytes that need a signature. */
 export function wantedTexts({ texts, skipsExtension }: Pick<SignAsk, 'texts' | 'skipsExtension'>, date: Uint8Array) {
   return texts(date).slice(0, skipsExtension === true ? 1 : undefined)

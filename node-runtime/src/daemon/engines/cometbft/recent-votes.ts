@@ -46,7 +46,7 @@ export class RecentVotes {
     return this.#requests.flatMap((bytes) => {
       try {
         const ask = readAsk(bytes)
-        if (ask.ask !== 'sign' || ask.request.height !== height) return []
+        if (ask.ask !== 'sign' || ask.request.height !== height || ask.request.step === 'proposal') return []
         const signed = this.#answers.map((answer) => voteIn(answer, bytes)).findLast(Boolean) ?? null
         return { bytes, request: ask.request, signed }
       } catch {

@@ -35,7 +35,7 @@ export interface SignerPorts {
   /** The public key to report when CometBFT asks for it. Default: `key`. */
   readonly reportedKey?: () => Validator
   readonly ask: (request: SignRequest, beforeLogWrite?: Signing['begin']) => Promise<SignAnswer>
-  /** Gets the request for each vote just before it goes to the log, and then the answer with its signatures. */
+  /** Gets each request just before it goes to the log, and then the answer to a vote. */
   readonly votes?: { asked(request: Uint8Array): void; answered(answer: Uint8Array): void }
   /** Whether the chain is known to have no vote extensions at this height. */
   readonly hasNoExtensions?: (height: number) => boolean
@@ -79,7 +79,7 @@ export function cometbftSigner({
         const refusal = (text: string): SignAnswer => ({ signs: false, why: text, last: null })
         const beforeLogWrite = (date: Uint8Array) => {
           begin?.(date)
-          if (step !== 'proposal') votes?.asked(bytes)
+          votes?.asked(bytes)
         }
         const logged = why === null ? await ask(message.request, beforeLogWrite) : refusal(why)
         const signatures = logged.signs ? await finish(logged.date) : []

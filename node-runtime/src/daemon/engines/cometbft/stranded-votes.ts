@@ -8,8 +8,9 @@ import { type StrandedVotes as Shown, STRANDED_VOTES } from '@baton/shared/forma
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import { isWildcard, parseAddress } from '../../../platform/sockets/address.ts'
 import { handVotes } from './link/hand-votes.ts'
+import { withoutExtensionSignature } from './privval.ts'
 import type { RecentVote, RecentVotes } from './recent-votes.ts'
-import { peerAddressOf, undecidedVotesOf } from './rpc.ts'
+import { extensionsEnabledAt, peerAddressOf, undecidedVotesOf } from './rpc.ts'
 
 /** A vote that has not arrived after so long is not merely on its way. */
 const ON_THE_WAY_MS = 2_000
@@ -52,7 +53,7 @@ export class StrandedVotes {
 
   /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
   shown(decided: number): Shown | undefined {
-    const height = this.#overdue()?.height ?? 0
+    const height = this.#overdue(decided)?.height ?? 0
     if (height <= decided) return undefined
     const votes = this.#ports.recent
       .at(height)
@@ -64,11 +65,13 @@ export class StrandedVotes {
   }
 
   /** The cluster's last vote, once it has signed nothing for a while. */
-  #overdue(): SignPlace | null {
+  #overdue(decided: number): SignPlace | null {
     const place = this.#ports.lastSigned()
     const isKnown = place !== null && this.#last !== null && comparePlaces(place, this.#last.place) === 0
     if (!isKnown) this.#last = place && { place, since: performance.now() }
     if (place === null || performance.now() - this.#last!.since < ON_THE_WAY_MS) return null
+    // The old daemon may have decided this height alone, with a precommit that nobody else has.
+    if (place.height === decided + 2) return this.#ports.recent.at(decided + 1).at(-1)?.request ?? null
     if (place.step !== 'proposal') return place
     return place.round === 0 ? null : { ...place, round: place.round - 1, step: 'precommit' }
   }
@@ -76,7 +79,7 @@ export class StrandedVotes {
   /** Call it regularly. It asks the daemon nothing while the chain moves. Never rejects. */
   async look(decided: number, isMaster: boolean): Promise<void> {
     const { url, address } = this.#ports
-    const place = this.#overdue()
+    const place = this.#overdue(decided)
     const seen = place?.height === decided + 1 ? await undecidedVotesOf(url, address).catch(() => null) : null
     const lacks =
       seen !== null && seen.height === place?.height && (seen.own === null || comparePlaces(seen.own, place) < 0)
@@ -101,9 +104,13 @@ export class StrandedVotes {
       // What the daemon says of itself must not send this node to another host.
       const host =
         listens === null || isWildcard(address.host) ? new URL(url).hostname.replace(/[[\]]/g, '') : address.host
+      // CometBFT 1.0 has other parameters, and asks for no needless signature.
+      const hasExtensions = await extensionsEnabledAt(url, height).catch(() => true)
       await handVotes(
         { host, port: address.port },
-        [...votes].map((vote) => Buffer.from(vote, 'base64')),
+        [...votes]
+          .map((vote) => Buffer.from(vote, 'base64'))
+          .map((vote) => (hasExtensions ? vote : withoutExtensionSignature(vote))),
       )
       if (height !== this.#handedHeight) this.#ports.onHanded()
       this.#handedHeight = height

@@ -40,6 +40,7 @@ export class HsmKey {
   #speed = { isSlow: false, contrary: 0 }
   #failures = 0
   #login: Promise<unknown> | null = null
+  #logout: Promise<void> | null = null
   #isStopped = false
 
   /** @param changed called when `problem` has changed */
@@ -101,7 +102,7 @@ export class HsmKey {
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#login
-    await this.#endChild()
+    await Promise.all([this.#logout, this.#endChild()])
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -203,7 +204,7 @@ export class HsmKey {
 
   /** A library may not recover from an error, so the next test starts a new process. */
   #fail(why: string): void {
-    void this.#endChild()
+    this.#logout = this.#endChild()
     this.#failure = why
     this.#failures += 1
   }
