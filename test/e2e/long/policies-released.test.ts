@@ -48,6 +48,8 @@ test('[PO3, PO5, PO6] a standby of 0.2.0 goes on hearing its master, is named, a
       .filter(({ event }) => event === 'suspected'),
   ).toEqual([])
   expect(await network.epochs()).toEqual({ c1: 1 })
+  const status = async () => (await baton('status', '--json', '--url', network.node('c1-n1').files.apiAddress)).output
+  await expect.poll(status, SOON).toContain('"code":"node-old-policy"')
   await released.upgradeNode(OLD)
   await expect.poll(async () => (await network.status(OLD))?.policy?.number, SOON).toBe(1)
   expect(await load.judge()).toMatchObject(NOTHING_WRONG)

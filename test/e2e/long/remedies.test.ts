@@ -8,6 +8,9 @@ import { loadKey } from '../../../node-runtime/src/client/index.ts'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
 import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
+import { startOf } from '../../../node-runtime/src/operator/status/start.ts'
+import { Surveyor } from '../../../node-runtime/src/operator/status/survey.ts'
+import { viewNetwork } from '../../../node-runtime/src/operator/status/view.ts'
 import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { decideChange } from '../../../node-runtime/src/trial/local-network/members.ts'
 import { installFaultyApplication, makeWrong } from '../../../node-runtime/src/trial/local-network/wrong-application.ts'
@@ -24,10 +27,19 @@ const SOON = { timeout: 90_000, interval: 2_000 }
 const LONG = { timeout: 300_000 }
 const WRONG_CLOCK = pathToFileURL(join(import.meta.dirname, '../../support/e2e/wrong-clock.ts')).href
 
+async function diagnosisNow(network: E2eNetwork): Promise<DiagnosisSummary> {
+  const { output } = await baton('status', '--json', '--url', network.node('c1-n1').files.apiAddress)
+  return JSON.parse(output.split('\n')[0]!).network.diagnosis
+}
+
+function problems(network: E2eNetwork) {
+  const named = async () => (await diagnosisNow(network)).problems?.map(({ code, subject }) => `${code} ${subject}`)
+  return expect.poll(named, SOON)
+}
+
 /** The remedy of the first problem that has a step, or `well`. */
 async function adviceNow(network: E2eNetwork) {
-  const { output } = await baton('status', '--json', '--url', network.node('c1-n1').files.apiAddress)
-  const { well, problems = [] }: DiagnosisSummary = JSON.parse(output.split('\n')[0]!).network.diagnosis
+  const { well, problems = [] } = await diagnosisNow(network)
   const open = problems.filter(({ remedy }) => remedy.steps.length > 0)
   const first = open.find((one) => !OF_THE_MACHINE.includes(one.alert ?? '') && !asksForNode(one))
   return first?.remedy ?? (well || open.length > 0 ? 'well' : 'unknown')
@@ -86,6 +98,7 @@ test('[DG4] fix-engine names the engines without a peer, and their peer ends the
   await advice(network).toBe('well')
   await chain.end('v2')
   await advice(network).toMatchObject({ steps: [{ act: 'fix-engine', on: nodes }] })
+  await problems(network).toContain('engine-stalled c1')
   chain.start('v2')
   await advice(network).toBe('well')
   await chain.allVote('v2')
@@ -174,6 +187,9 @@ test('[DG4] the host of a node says why its start has failed, until that is repa
   network.start('c1-n2')
   await network.ended('c1-n2')
   expect(whySilent()).toEqual([expect.stringMatching(/failed with STORAGE_DAMAGED: .*baton rebuild/)])
+  const onHost = async () =>
+    (await viewNetwork(new Surveyor(), startOf([], {}, [configFile]), true)).diagnosis.problems[0]
+  await expect.poll(onHost, SOON).toMatchObject({ code: 'node-cannot-start', subject: 'c1-n2' })
   expect(await baton('rebuild', '--config', configFile, '--yes')).toMatchObject({ status: 0 })
   expect(whySilent()).toEqual([])
   network.start('c1-n2')
@@ -208,3 +224,21 @@ test(
     await expect.poll(recovered, { ...SOON, timeout: 180_000 }).toContain('recovery-ended')
   },
 )
+
+test('[DG2] status names a hung node, a bar, a waiting order, a pause and a frozen registry', LONG, async () => {
+  const network = await E2eNetwork.start({ clusters: [2], preset: 'wan' })
+  onTestFinished(() => network.stop())
+  network.node('c1-n2').freeze()
+  await problems(network).toContain('node-hangs c1-n2')
+  network.node('c1-n2').thaw()
+  await advice(network).toBe('well')
+  for (const [command, problem] of [
+    ['evict c1-n2 --yes', 'node-barred c1-n2'],
+    ['failover c1 --no-wait --yes', 'order-waits c1'],
+    ['pause c1 --for 10m', 'paused c1'],
+    ['restore freeze c1 --yes', 'frozen c1'],
+  ] as const) {
+    expect(await operate(network, 'c1', ...command.split(' '), '--reason', 'a test')).toMatchObject({ status: 0 })
+    await problems(network).toContain(problem)
+  }
+})

@@ -57,6 +57,7 @@ test('[AR5, AR6, DG4] backups and an archive restore to the last archived block,
   }
   const status = async () => (await baton('status', '--url', nodes[0]!.apiAddress)).output
   await expect.poll(status, SOON).toMatch(/To do: Make sure.*baton recovery continue c1.*baton recovery continue c2/s)
+  await expect.poll(status, SOON).toContain('No node of c1, c2 has a complete log')
   for (const name of late.filter((one) => one !== gap)) renameSync(join(folder, name), join(archive, name))
   await expect.poll(status, SOON).toContain('it has no file with block')
   for (const { cluster, keyFile } of owners.toReversed()) {

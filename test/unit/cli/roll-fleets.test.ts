@@ -5,9 +5,11 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { comesWithSetup } from '@baton/shared/insight/well'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Hosts } from '../../../node-runtime/src/operator/roll/hosts.ts'
 import { Pods } from '../../../node-runtime/src/operator/roll/pods.ts'
+import { testNode } from '../../support/test-node.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-fleets-'))
 afterAll(() => {
@@ -16,7 +18,7 @@ afterAll(() => {
 })
 
 /** The master n1 has a link with n3 only, and no node can stop. */
-async function member(node: string) {
+async function member(node: string, pendingAlerts?: readonly string[]) {
   const role = node === 'n1' ? 'master' : 'ordinary'
   const server = createServer(({ url }, response) => {
     const nodes = ['n2', 'n3'].map((node) => ({
@@ -27,7 +29,7 @@ async function member(node: string) {
     }))
     const status = { node, cluster: 'c1', role, height: 1, syncSet: ['n1'], uptimeMs: performance.now() }
     const canStop = { node, role, linked: true, canStop: false, why: 'no majority' }
-    const answer = url!.includes('stop') ? canStop : { ...status, reasons: [], masters: [], nodes }
+    const answer = url!.includes('stop') ? canStop : { ...status, pendingAlerts, reasons: [], masters: [], nodes }
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answer))
   }).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
@@ -35,8 +37,8 @@ async function member(node: string) {
   return { node, peerAddress: '127.0.0.1:1', apiAddress: `127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
-async function hosts(command: string): Promise<Hosts> {
-  const members = await Promise.all(['n1', 'n2', 'n3'].map(member))
+async function hosts(command: string, pendingAlerts?: readonly string[]): Promise<Hosts> {
+  const members = await Promise.all(['n1', 'n2', 'n3'].map((node) => member(node, pendingAlerts)))
   const fleet = await Hosts.open({ cluster: 'c1', members, retired: [], urls: [], command, commandMs: 20_000 } as never)
   await fleet.look()
   return fleet
@@ -51,6 +53,7 @@ interface Given {
   readonly annotations?: object
   /** With them, the pod is ready. */
   readonly alerts?: readonly string[]
+  readonly pendingAlerts?: readonly string[]
   readonly warn?: (text: string) => void
 }
 
@@ -63,6 +66,7 @@ async function pods(initContainers: readonly string[], linked: boolean, given: G
     observedGeneration = 2,
     annotations,
     alerts,
+    pendingAlerts,
     warn = () => {},
   } = given
   const metadata = (name: string) => ({
@@ -90,7 +94,7 @@ async function pods(initContainers: readonly string[], linked: boolean, given: G
     },
     { kind: 'Pod', metadata: metadata('n1-0'), spec, status },
   ]
-  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no', alerts }
+  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no', alerts, pendingAlerts }
   const script = `#!/bin/sh
 case "$*" in
   *statefulsets,pods*) echo '${JSON.stringify({ items })}' ;;
@@ -148,4 +152,16 @@ test('a roll says once that manifests of 0.4.0 should be written again', async (
   await pods([], true, { warn, annotations: { 'baton/written-by': '0.5.0' } })
   await (await pods([], true, { warn })).look()
   expect(warn.mock.calls).toEqual([[expect.stringContaining('Write them again')]])
+})
+
+test('[DG5] a roll sees an archive that has not worked yet, before the node raises its alert', async () => {
+  const { work, readStatus } = testNode({ clock: { now: () => 0 } })
+  work.note('archive', 'its folder has not answered yet')
+  expect(work.stuck()).toEqual([])
+  const pendingAlerts = readStatus('pendingAlerts')!
+  for (const fleet of [await hosts('true', pendingAlerts), await pods([], true, { alerts: [], pendingAlerts })])
+    expect((await fleet.look()).get('n1')).toMatchObject({ alerts: ['archive-stuck'] })
+  expect(comesWithSetup('archive-stuck')).toBe(true)
+  work.note('archive', null)
+  expect(readStatus('pendingAlerts')).toEqual([])
 })

@@ -8,8 +8,9 @@ import { PROBLEM_CODES, PROBLEMS } from '@baton/shared/insight/problems'
 import { votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
+import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
-import { overviewOf } from './overviews.ts'
+import { overviewOf, POLICY } from './overviews.ts'
 
 const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: 'why' })) })
 const stepsOf = (...changes: Parameters<typeof overviewOf>) =>
@@ -81,4 +82,43 @@ test('[DG2] a takeover is told for ten minutes', () => {
   expect(takeoverTexts(overview, DIAGNOSIS_TEXTS, (ms) => `${ms} ms`)).toEqual([
     'c1-n1 took over from c1-n2 900 ms ago, within 69 ms: its process had ended.',
   ])
+})
+
+test.each([
+  ['hosts', { up: false }],
+  ['logs', { obstacles: ['log-incomplete'] }],
+])('[DG4, RG6] a sync set without its %s is asked to confirm the fencing again only if no grant follows', (_, lost) => {
+  const isAdvised = (fencedMsAgo?: number) => {
+    const c1 = { policy: { ...POLICY, recovery: 'operator' }, fencedMsAgo }
+    const { problems } = summaryOf(diagnose(overviewOf({ c1, 'c1-n1': lost, 'c1-n2': lost })))
+    return JSON.stringify(problems).includes('baton recovery confirm-fenced c1')
+  }
+  const { recoverAfterMs } = POLICY
+  expect([undefined, 0, recoverAfterMs, 2 * recoverAfterMs].map(isAdvised)).toEqual([true, false, false, true])
+})
+
+test('[DG4] a node whose process is starting is not called down, and nobody is told to start it', () => {
+  const seen = (silence: string) => ({ 'c1-n3': { up: false, silence, blockers: [] } })
+  const said = (silence: string) => [diagnosisLines(diagnose(overviewOf(seen(silence))))[0], ...stepsOf(seen(silence))]
+  expect(said('starts')).toEqual(['c1-n3 is unreachable. (its process is starting)', 'decide c1-n3'])
+  expect(said('refused')).toEqual(['c1-n3 is down.', 'start c1-n3'])
+})
+
+test('[DG4] a state that cannot be copied is not blamed on the network first', () => {
+  expect(stepsOf({ 'c1-n3': alerts('snapshot-stuck') })).toEqual(['decide c1-n3'])
+})
+
+test('[DG2, RG13] an empty registry does not hide what the nodes of its cluster know', () => {
+  const frozen = 'restore in progress'
+  const empty = overviewOf({ c1: { frozen, master: null, version: null, nodes: [] } })
+  const member = overviewOf({ c1: { frozen, source: 'member' }, 'c1-n3': { up: false } }, { node: 'c1-n1' })
+  const outside = overviewOf({ c1: { source: 'outside' } }, { node: 'c2-n1' })
+  expect(summaryOf(diagnose(mergeOverviews([empty, outside, member])))).toMatchObject({
+    chain: 'moves',
+    cause: 'frozen',
+    toDo: [{ act: 'start', on: ['c1-n3'] }],
+  })
+  expect(mergeOverviews([empty, outside]).clusters[0]).toMatchObject({ frozen })
+  const older = overviewOf({ c1: { frozen, version: 1 } })
+  expect(mergeOverviews([older, member]).clusters[0]).toMatchObject({ source: 'control-plane', version: 1 })
 })

@@ -3,7 +3,8 @@ import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { networkCheck } from '../../../node-runtime/src/cli/create/network-check.ts'
 import { countOf, describeLosses } from '../../../node-runtime/src/operator/drill/check/describe.ts'
 import {
   checkLosses,
@@ -108,4 +109,22 @@ test('[DR7] reads the layout of a folder whose private keys are gone, with its a
   expect(fatal(overviewOfLayout(await readLayout(out)))).toEqual(['site x: stops', 'relay r.example.org:7400: stops'])
   rmSync(nodes[0]!.folder, { recursive: true })
   await expect(readLayout(out)).rejects.toThrow('lacks c1-n1')
+})
+
+test('[DR7] three arbiter nodes pass with a warning at three sites, and fail at two', async () => {
+  const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  onTestFinished(() => printed.mockRestore())
+  const check = async (sites: string) => {
+    const out = temporaryFolder()
+    const members = await Promise.all(['c1', 'c2'].map((name) => member(name, sites, { arbiter: 'majority' })))
+    const files = members.map((one) => ({ file: one.cluster, member: one }))
+    const terms = { authorityUrl: 'https://baton.example.org', authorityKey: (await keyOf('authority')).publicKey }
+    writeNewFiles(out, foundingFiles(assemble(files, { ...terms, controlPlaneSite: 'outside' })))
+    printed.mockClear()
+    await networkCheck(out, {} as never)
+  }
+  await check('xyz')
+  expect(`${printed.mock.calls}`).toContain('WARNING: the chain survives each single loss.')
+  await expect(check('xyx')).rejects.toMatchObject({ code: 'LAYOUT_FRAGILE' })
+  expect(`${printed.mock.calls}`).not.toContain('WARNING')
 })

@@ -1,4 +1,6 @@
 import type { LogIndex } from '@baton/shared/base/ids'
+import { viewOf } from '@baton/shared/core/mastership/registry/view'
+import { registryFacts } from '@baton/shared/insight/overview'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, lostCluster, outcomeOf, POLICY, REQUEST } from './fixture.ts'
 
@@ -59,6 +61,20 @@ describe('confirm-fenced', () => {
     cluster.elsewhere(POLICY.recoverAfterMs)
     expect(cluster.claim(C, LOST)).toEqual({ ok: true })
     expect(cluster.registry.fenced).toBeNull()
+  })
+
+  test('[RG6, DG4] is known to the diagnosis until the grant', () => {
+    const cluster = lostCluster({ recovery: 'operator' })
+    const ageAt = (now: number) => {
+      const view = viewOf(cluster.registry, {} as never)
+      return registryFacts(view, { now: now as never, since: null }, () => ({ obstacles: [] }) as never).fencedMsAgo
+    }
+    expect(ageAt(0)).toBeUndefined()
+    cluster.operator({ act: 'confirm-fenced' })
+    const later = cluster.registry.fenced!.at! + 700
+    expect(ageAt(later)).toBe(700)
+    expect(cluster.claim(C, LOST)).toEqual({ ok: true })
+    expect(ageAt(later)).toBeUndefined()
   })
 
   test('[RG6] applies only to the recorded token', () => {

@@ -1,7 +1,9 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { describe, expect, test } from 'vitest'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { LogEntry } from '@baton/shared/formats/log/types'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { openDatabase } from '../../../../node-runtime/src/daemon/store/open-database.ts'
 import { openReadOnlyChain } from '../../../../node-runtime/src/daemon/store/read-only-chain.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
@@ -58,6 +60,26 @@ describe('the SQLite store', () => {
     expect(again.load()).toMatchObject({ entries: [], base: { index: 0 }, masterships: [] })
     expect(again.tip()).toBe(0)
     again.close()
+  })
+
+  test.each([true, false])('[GU4] a start reads the whole log, in pages only for a re-sync (%s)', (needed) => {
+    const folder = temporaryFolder()
+    const first = chainOf(9, 300_000)
+    // These two are each larger than a page.
+    const entries = [...first, ...chainOf(2, 2 ** 20 + 1, first.at(-1))]
+    const { index, hash, token } = entries[1]!
+    const written = openSqliteStore({ folder })
+    written.apply([...entryWrites(entries), { kind: 'resync', needed, why: '' }])
+    written.apply([{ kind: 'compact', base: { index, hash, token } }])
+    written.commit()
+    written.close()
+    const store = openSqliteStore({ folder })
+    onTestFinished(() => store.close())
+    const digests = (log: Iterable<LogEntry>) => [...log].map((entry) => ({ ...entry, body: sha256(entry.body) }))
+    const [starting, whole] = [store.loadForStart(), store.load()]
+    expect(Array.isArray(starting.entries)).toBe(!needed)
+    expect(digests(whole.entries)).toEqual(digests(entries.slice(2)))
+    expect({ ...starting, entries: digests(starting.entries) }).toEqual({ ...whole, entries: digests(whole.entries) })
   })
 
   test('[API16] a read commits nothing, and a reader of the folder finds what was committed without a sync', () => {
