@@ -133,14 +133,14 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
   if (reasons.includes('frozen')) return endFreeze(facts)
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
-  if (reasons.includes('needs-fencing') && isFenced(facts)) return null
-  const override = overrideOf(overview, facts, reasons.includes('needs-fencing'))
+  const needsFencing = reasons.includes('needs-fencing') && !isFenced(facts)
+  const override = overrideOf(overview, facts, needsFencing)
   const down = nodes.filter(({ up }) => !up)
   const lastResort = override === null ? [] : [fence(facts), override]
   if (down.length > 0) return reviveFirst(down, lastResort)
   // Nodes that are out of service do not come back, so waiting for them does not help.
   const lacksMaster = facts.nodes.some((node) => node.role === 'master' && isRetired(node))
-  if (lacksMaster && reasons.includes('needs-fencing')) return remedy(lastResort)
+  if (lacksMaster && needsFencing) return remedy(lastResort)
   if (nodes.length === 1 && reasons.includes('standby-required')) return joinOrBringBack(facts)
   if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
   const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))

@@ -122,3 +122,20 @@ test('[DG2, RG13] an empty registry does not hide what the nodes of its cluster 
   const older = overviewOf({ c1: { frozen, version: 1 } })
   expect(mergeOverviews([older, member]).clusters[0]).toMatchObject({ source: 'control-plane', version: 1 })
 })
+
+test('[DG4, RG6] a confirmed fencing promises no repair while the chain needs the lost sync set', () => {
+  const c1 = { policy: { ...POLICY, recovery: 'operator' }, fencedMsAgo: 0 }
+  const lost = overviewOf({ c1, 'c1-n1': { up: false }, 'c1-n2': { up: false } })
+  const alone = { ...lost, clusters: lost.clusters.slice(0, 1), chain: { ...lost.chain!, stands: true } }
+  expect(summaryOf(diagnose(alone)).toDo).toEqual([{ kind: 'act', act: 'start', on: ['c1-n1', 'c1-n2'] }])
+})
+
+test.each([
+  ['the control plane', { master: null, version: null, nodes: [] }, null],
+  ['another node', { source: 'member', version: 4 }, 'c1-n2'],
+])('[DG2, RG13] a node that has not heard of a freeze does not hide that %s reports it', (_, facts, node) => {
+  const telling = overviewOf({ c1: { ...facts, frozen: 'restore in progress' } }, { node })
+  const unaware = overviewOf({ c1: { source: 'member', version: 4 } }, { node: 'c1-n1' })
+  const merged = mergeOverviews(node === null ? [telling, unaware] : [unaware, telling])
+  expect(summaryOf(diagnose(merged))).toMatchObject({ well: false, cause: 'frozen' })
+})

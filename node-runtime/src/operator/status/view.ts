@@ -140,6 +140,8 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
   // An outage is more urgent than a switch that is over.
   const isOver = diagnosis.problems.every(({ severity }) => severity === 'risk' || severity === 'notice')
   const switches = isOver ? takeoverTexts(diagnosis.overview, DIAGNOSIS_TEXTS, span).map(plain) : []
+  const unprotected = diagnosis.problems.filter((one) => one.code === 'no-failover' && one !== cause)
+  if (switches.length > 0) switches.push(...unprotected.map(problemLine))
   // SG10: whether the validator votes comes first, whatever else is wrong.
   return diagnosis.validator === undefined
     ? [...switches, ...diagnosisLines(diagnosis, effect)]

@@ -55,7 +55,10 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         health: own.health,
       }
     })
-    return { ...best, ...(observer && { observer }), nodes, lastEvent: all[0]!.facts.lastEvent }
+    // A node without a session does not hear of a freeze. An empty registry has no version.
+    const current = all.filter(({ facts }) => best.source === 'member' && [null, best.version].includes(facts.version))
+    const frozen = best.frozen ?? current.flatMap(({ facts }) => facts.frozen ?? [])[0] ?? null
+    return { ...best, ...(observer && { observer }), nodes, frozen, lastEvent: all[0]!.facts.lastEvent }
   })
   const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
   const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
