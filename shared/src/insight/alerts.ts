@@ -729,7 +729,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['quoted'],
+    traits: ['quoted', 'starts-at-zero'],
     fix: [],
     meaning:
       'A call into the module has [ended the node](module-limits.md#a-call-that-ends-the-node), which now refuses its sender or its action.',
@@ -739,7 +739,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['quoted'],
+    traits: ['quoted', 'starts-at-zero'],
     fix: [],
     meaning:
       'The node computed a wrong result, and has [repaired itself](rules.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',

@@ -51,9 +51,10 @@ beforeAll(async () => {
       for (const node of files.nodes) chain.giveTo(node)
       // On a busy machine a proposal could come too late, and the round in which the chain has stalled would have no block.
       waitInRounds('8s')
-      startPlain()
     },
   })
+  // CometBFT waits only seconds for its signer, which runs in this process. So the start of the network must be over.
+  startPlain()
 })
 afterAll(async () => {
   for (const signer of signers) signer.stop()

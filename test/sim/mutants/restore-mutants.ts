@@ -12,7 +12,7 @@ const BEST = 'mastership/registry/eligibility/restore-best.ts'
 const RESTORE = 'mastership/registry/operators/restore.ts'
 const OFFER = 'mastership/registry/operators/self-restore.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
-const REPAIR = 'node/results/self-repair.ts'
+const REPAIR = 'node/delivery/self-repair.ts'
 /** The simulator plays `baton control-plane backup`, and the daemon's copy of a state. */
 const PLAYED = '../../../test/sim/restoring'
 
@@ -104,7 +104,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('operations-vanish', 'a restore forgets bars, orders and the pause', move('eviction', 'empty', 'none'), [
     ADOPT,
-    'withOperations(adopted, view)',
+    'withOperations(wasReplaced ? withoutEarlier(adopted, grant) : adopted, view)',
     'adopted',
   ]),
   defect(

@@ -1,8 +1,8 @@
 /** GU8, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
 import type { Ms } from '@baton/shared/base/ids'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
+import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
-import { selfRepair } from '@baton/shared/core/node/results/self-repair'
 import type { Host } from '../../support/world/host.ts'
 import { miscounting } from '../faults/miscounting.ts'
 import { HISTORIES } from './mishaps.ts'

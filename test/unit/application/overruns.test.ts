@@ -108,6 +108,7 @@ test('[HO6] an end in an ordinary call bans only its transaction, unless it is t
     [true, true, true],
     [true, false, false],
   ])
+  expect([refused(1, 59_999)[0], refused(1, 60_000)[0], refused(2, 3_600_000)[0]]).toEqual([true, false, true])
 })
 
 test.each([1, 2, 9])('[LE55] pages of %i rows give the rows from before the last block', async (size) => {

@@ -167,7 +167,7 @@ class TimedBound implements ModuleBound {
 
   call<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result, slow?: SlowTimes): Result | Overrun {
     const call = callOf(signed)
-    if (this.#isShared) return this.#overruns.fatal(call.id) ?? this.#run(call, purpose, run, slow)
+    if (this.#isShared) return this.#overruns.fatal(call.id, now()) ?? this.#run(call, purpose, run, slow)
     const limit = this.#overruns.allow(call, purpose, now())
     return limit instanceof Overrun ? limit : this.#alone(call, purpose, limit, run, slow)
   }

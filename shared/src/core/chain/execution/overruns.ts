@@ -85,8 +85,10 @@ export class Overruns {
     return now >= this.#calmAt && now >= this.#bansEnd
   }
 
-  fatal(id: string): Overrun | null {
-    return this.#deaths.some((death) => death.id === id && death.entry !== 'query')
+  /** After one end in an ordinary call, such as a power cut, the transaction gets a second try. */
+  fatal(id: string, now: number): Overrun | null {
+    const [first, second] = this.#deaths.filter((death) => death.id === id && death.entry !== 'query')
+    return first !== undefined && (second !== undefined || !first.wasOrdinary || now - first.at < SUSPECT_MS)
       ? new Overrun('MODULE_LIMIT', 'it has ended this node before')
       : null
   }
@@ -102,8 +104,8 @@ export class Overruns {
       stopped !== undefined && now < stopped.until && (stopped.ofVote || purpose !== 'vote') ? stopped.overrun : null
     if (before?.code === 'MODULE_LIMIT') return before
     // Another member has tried the transaction, so what this node knows of its sender must not cost that member its turn.
-    if (purpose === 'vote') return this.fatal(call.id) ?? CALL_MS.vote
-    const banned = this.fatal(call.id) ?? this.#banned(call, now)
+    if (purpose === 'vote') return this.fatal(call.id, now) ?? CALL_MS.vote
+    const banned = this.fatal(call.id, now) ?? this.#banned(call, now)
     const suspect = this.suspect(call, now)
     if (banned !== null || suspect === undefined) return banned ?? CALL_MS.full
     if (purpose === 'propose' && this.#admitted.has(call.id)) return CALL_MS.full
