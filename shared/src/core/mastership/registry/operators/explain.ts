@@ -159,7 +159,7 @@ function switchoverNow(
 function restoreLines(registry: Created, hearing: Hearing, { now }: RegistryContext): readonly string[] {
   const why = whyStill({ registry, hearing }, now)
   const what = `The registry is ${registry.frozen === null ? 'being restored' : 'frozen'}, so no other node can take over`
-  return why === null ? [] : [`${what}. The master continues while all nodes of its sync set run. Cause: ${why}`]
+  return why === null ? [] : [`${what}. A living master continues while all nodes of its sync set run. Cause: ${why}`]
 }
 
 function candidatesOf(
