@@ -32,7 +32,9 @@ export function brokenOrders(
   if (!switched && !restored(was, is) && was.orders.some((order) => !is.orders.includes(order))) {
     broken.push('RG9: an order ended without a switch')
   }
-  if (was.orders.some(({ node }) => was.bars.includes(node) && !is.bars.includes(node))) {
+  // RG13: another registry may have carried an order out, and lifted its bar.
+  const active = restored(was, is) ? was.orders.filter((order) => is.orders.includes(order)) : was.orders
+  if (active.some(({ node }) => was.bars.includes(node) && !is.bars.includes(node))) {
     broken.push('RG9: a bar was lifted while an order is active against its node')
   }
   for (const grant of grants) {
