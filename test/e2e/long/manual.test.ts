@@ -10,12 +10,13 @@ import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 /** With c1-n1, a whole cluster c1, and of the others what the chain needs. */
 const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
-/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft*`, `drill`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
+/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft*`, `copies`, `drill`, `sample-project`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
 const ELSEWHERE = [
   'CONTRIBUTING.md',
   'docs/accounts.md',
   'docs/applications.md',
   'docs/cometbft.md',
+  'docs/copies.md',
   'docs/drills.md',
   'docs/firewalls.md',
   'docs/founding.md',
@@ -32,6 +33,7 @@ const ELSEWHERE = [
   'docs/sign-state.md',
   'docs/signers-apart.md',
   'docs/splits.md',
+  'docs/testing.md',
   'docs/validator-hosts.md',
 ]
 /** Of `baton explain`. */
