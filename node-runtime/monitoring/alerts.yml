@@ -70,7 +70,7 @@ groups:
           remedy: "if the master has not changed, check the load of its host, and the peers of its engine"
   - name: baton-node
     rules:
-      # Made from the table of alerts (docs/alerts.md in the manual).
+      # Made from the table of alerts (docs/reference/alerts.md in the manual).
       - alert: BatonNodeAlert
         expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|members-stuck|memory-short|missed-blocks|module-ended-node|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|state-repaired|timing-tight|votes-unknown|webhook-stuck"}) == 1
         labels: { severity: warn }

@@ -23,7 +23,7 @@ import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
 import { LIBRARY_ENTRIES, writeLibraryBundles } from './library-bundles.ts'
-import { packagedPage } from './package-readme.ts'
+import { forwardingPages, packagedPage } from './package-readme.ts'
 import { COMMON, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
@@ -116,17 +116,26 @@ async function bundleCheckout(folder: string): Promise<void> {
 }
 
 /** npm packs only files of the package's own folder, so these are copied there while it packs. */
-export const COPIED = ['README.md', 'LICENSE', 'SECURITY.md', 'CHANGELOG.md', 'docs']
+export const COPIED = [
+  'README.md',
+  'LICENSE',
+  'SECURITY.md',
+  'CHANGELOG.md',
+  'docs',
+  'shared/AUDITING.md',
+  'shared/RULES.md',
+]
 
 function copyManual(): void {
   for (const file of COPIED) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
-  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: PACKAGE }))
+  for (const page of globSync(['*.md', '{docs,shared}/**/*.md'], { cwd: PACKAGE }))
     writeFileSync(join(PACKAGE, page), packagedPage(page, readFileSync(join(PACKAGE, page), 'utf8')))
+  for (const { path, text } of forwardingPages()) writeFileSync(join(PACKAGE, path), text)
 }
 
 if (import.meta.main) {
   if (process.argv[2] === '--clean')
-    for (const file of COPIED) rmSync(join(PACKAGE, file), { recursive: true, force: true })
+    for (const file of COPIED) rmSync(join(PACKAGE, file.split('/')[0]!), { recursive: true, force: true })
   else if (process.argv[2] === '--checkout') await bundleCheckout(process.argv[3]!)
   else {
     const dist = join(PACKAGE, 'dist')

@@ -29,7 +29,7 @@ export async function writeClientPackage(folder: string): Promise<Component[]> {
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(own, null, 2)}\n`)
   writeFileSync(
     join(folder, 'README.md'),
-    `# @baton/client\n\n${DESCRIPTION}\nIt is the same library as \`@baton/node/client\`. That package has the manual, in \`docs/client.md\`.\n`,
+    `# @baton/client\n\n${DESCRIPTION}\nIt is the same library as \`@baton/node/client\`. That package has the manual, in \`docs/ledger/client.md\`.\n`,
   )
   writeFileSync(join(folder, 'dist', LICENCES_FILE), licenceTexts(components))
   copyFileSync(join(ROOT, 'LICENSE'), join(folder, 'LICENSE'))

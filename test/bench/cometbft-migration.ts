@@ -1,4 +1,4 @@
-/** Four plain validators become four clusters by the steps of docs/cometbft.md, one after the other, while a client writes. */
+/** Four plain validators become four clusters by the steps of docs/validator/cometbft.md, one after the other, while a client writes. */
 import { join } from 'node:path'
 import { CometbftChain } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { Writes } from '../../node-runtime/src/trial/local-network/cometbft/writes.ts'

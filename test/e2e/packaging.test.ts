@@ -19,6 +19,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
 import { NODE_BUNDLES } from '../../node-runtime/scripts/program-bundles.ts'
+import printed from '../released/printed-links.json' with { type: 'json' }
 import { ENV, installPackage, run } from '../support/e2e/installed-package.ts'
 import { expectConsole } from '../support/e2e/served-console.ts'
 import { sheetData, workbookOf } from '../support/tables/workbook.ts'
@@ -56,6 +57,7 @@ describe('the package', () => {
       'monitoring',
       'package.json',
       'samples',
+      'shared',
     ])
     expect(readdirSync(join(installed, 'monitoring')).sort()).toEqual(['alerts.yml', 'grafana.json'])
     expect(
@@ -95,10 +97,13 @@ describe('the package', () => {
 
   it('contains every page and file that one of its pages links to', () => {
     const installed = join(folder, 'prefix/lib/node_modules/@baton/node')
-    const targets = globSync(['*.md', 'docs/**/*.md'], { cwd: installed })
+    const targets = globSync(['*.md', '{docs,shared}/**/*.md'], { cwd: installed })
       .flatMap((path) => linksOf({ path, text: readFileSync(join(installed, path), 'utf8') }))
       .map(({ target }) => target)
-    expect(targets).toEqual(expect.arrayContaining(['CHANGELOG.md', 'docs/console.png', 'samples/reference.toml']))
+    expect(targets).toEqual(
+      expect.arrayContaining(['CHANGELOG.md', 'docs/operate/console.png', 'samples/reference.toml']),
+    )
+    expect(printed.filter((link) => !existsSync(join(installed, 'docs', link.split('#')[0]!)))).toEqual([])
     expect(targets.filter((target) => target.startsWith('../') || !existsSync(join(installed, target)))).toEqual([])
   })
 

@@ -16,6 +16,7 @@ import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
 import { ENV, run } from '../support/e2e/installed-package.ts'
+import { blocksOf, page, sectionOf } from '../tidy/markdown.ts'
 import { ROOT } from '../tidy/source-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-sample-'))
@@ -49,10 +50,15 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 test('the sample passes its `npm test`, which also compiles the examples of the manual under strict', async () => {
-  for (const page of ['applications', 'testing', 'web-client']) {
-    const examples = [...readFileSync(join(ROOT, `docs/${page}.md`), 'utf8').matchAll(/^```ts\n(.*?)^```/gms)]
-    expect(examples, page).not.toEqual([])
-    for (const [at, [, code]] of examples.entries()) writeFileSync(join(project, `${page}-${at}.ts`), code!)
+  const texts = {
+    applications: page('docs/ledger/applications.md').text,
+    testing: page('docs/ledger/testing.md').text,
+    'web-client': sectionOf(page('docs/ledger/client.md').text, 'The client in a Worker or a browser'),
+  }
+  for (const [name, text] of Object.entries(texts)) {
+    const examples = blocksOf(text, 'ts')
+    expect(examples, name).not.toEqual([])
+    for (const [at, code] of examples.entries()) writeFileSync(join(project, `${name}-${at}.ts`), code)
   }
   writeFileSync(join(project, 'mistakes.ts'), MISTAKES)
   expect(await outputOf('npm', ['test'])).toMatch(/Test Files +2 passed \(2\)/)

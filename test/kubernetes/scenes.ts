@@ -1,4 +1,4 @@
-/** What docs/kubernetes.md promises. `main.ts` runs this without a network. Arguments: the folder for all files, and that of the release. */
+/** What docs/network/kubernetes.md promises. `main.ts` runs this without a network. Arguments: the folder for all files, and that of the release. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { copyFileSync, globSync, mkdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -292,7 +292,7 @@ test('a validator moves into three pods, and votes on through a roll without a t
   const { old, height, hasVote } = await startChain(folder)
   await baton('cometbft init old --hosts n1.chain.svc,n2.chain.svc,n3.chain.svc --program cometbft --out cluster')
   const program = /^ *(program = .*cosmovisor.*)$/m.exec(
-    readFileSync(join(import.meta.dirname, '../../docs/cometbft.md'), 'utf8'),
+    readFileSync(join(import.meta.dirname, '../../docs/validator/cometbft.md'), 'utf8'),
   )![1]!
   for (const file of globSync(join(folder, 'cluster/nodes/*/baton.toml')))
     writeFileSync(file, readFileSync(file, 'utf8').replace(/^program = .*/m, program))

@@ -1,6 +1,6 @@
 /**
  * Lets Prometheus itself judge what the package gives it: the alert rules, what they report in the scenes of `alerts.yml` and `scrapes.yml` and for
- * every code, the queries of the dashboard, and the configuration in docs/operating.md.
+ * every code, the queries of the dashboard, and the configuration in docs/operate/monitoring.md.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -61,8 +61,10 @@ function dashboardAsRules(): string {
 
 /** Writes the documented configuration, with the files that it names. */
 function documentedConfig(): string {
-  const config = blocksOf(page('docs/operating.md').text, 'yaml').find((block) => block.includes('scrape_configs:'))
-  if (config === undefined) throw new Error('docs/operating.md has no configuration for Prometheus')
+  const config = blocksOf(page('docs/operate/monitoring.md').text, 'yaml').find((block) =>
+    block.includes('scrape_configs:'),
+  )
+  if (config === undefined) throw new Error('docs/operate/monitoring.md has no configuration for Prometheus')
   for (const [name] of config.matchAll(/\bbaton\/[\w.-]+/g)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true })
     writeFileSync(join(folder, name), name.endsWith('.yml') ? readFileSync(RULES) : '')

@@ -336,7 +336,7 @@ export class Operator {
         await Promise.all(hosts.map((host) => host.powerOff()))
         return 'done'
       case 'decide':
-        if (what.startsWith('docs/restore.md')) return this.#restoreRegistry(problem)
+        if (what.startsWith('docs/operate/restore.md')) return this.#restoreRegistry(problem)
         return this.#agree(problem, hosts) ? this.#each(hosts, (host) => host.restart()) : 'needless'
       default: {
         const text = [what, ...problem.evidence].join('\n')
@@ -351,7 +351,7 @@ export class Operator {
     }
   }
 
-  /** The steps of docs/restore.md. */
+  /** The steps of docs/operate/restore.md. */
   async #restoreRegistry({ cluster }: ProblemSummary): Promise<Result> {
     if (cluster === null) return 'needless'
     const where = await this.#world.asOperator(cluster)

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { firstColumnOf, page, sectionOf } from './markdown.ts'
 import { filesImportedBy, ROOT, sourceFiles } from './source-files.ts'
 
-const { text } = page('docs/auditing.md')
+const { text } = page('shared/AUDITING.md')
 const filesUnder = (heading: string) => firstColumnOf(sectionOf(text, heading))
 
 const product = ['shared/src', 'node-runtime/src', 'node-runtime/scripts', 'worker/src'].flatMap((folder) =>

@@ -1,13 +1,16 @@
 /** The shape of the manual: every page can be found, and a reader's way stays short. */
+import { posix } from 'node:path'
 import { expect, test } from 'vitest'
+import { forwardingPages } from '../../node-runtime/scripts/package-readme.ts'
 import printed from '../released/printed-links.json' with { type: 'json' }
-import { anchorsOf, linksOf, MANUAL, page, sectionOf } from './markdown.ts'
-import { sourceFiles } from './source-files.ts'
+import { anchorsOf, DOCUMENTS, linksOf, MANUAL, page, sectionOf } from './markdown.ts'
+import { type SourceFile, sourceFiles } from './source-files.ts'
 
 const index = page('docs/README.md')
 const wordsOf = (text: string) => text.split(/\s+/).filter((word) => /\w/.test(word)).length
 const pagesIn = (text: string) => [...new Set(linksOf({ ...index, text }).map(({ target }) => target))]
-const wordsIn = (text: string) => pagesIn(text).reduce((sum, path) => sum + wordsOf(page(path).text), 0)
+const usualPathOf = (path: string) => page(path).text.split(/^## Details$/m)[0]!
+const wordsIn = (text: string) => pagesIn(text).reduce((sum, path) => sum + wordsOf(usualPathOf(path)), 0)
 
 test('the index lists every page of the manual', () => {
   const listed = [index.path, ...pagesIn(index.text)]
@@ -20,9 +23,27 @@ test('the README has at most 650 words', () => {
   expect(wordsOf(page('README.md').text)).toBeLessThanOrEqual(650)
 })
 
-test('the guides have at most 43,000 words: exceptions belong in the reference', () => {
-  const [guides] = index.text.split(/^## Reference$/m)
-  expect(wordsIn(guides!)).toBeLessThanOrEqual(43_000)
+/** Without the parts that are made from the code. */
+const MOST_WORDS: Readonly<Record<string, number>> = {
+  docs: 600,
+  'docs/formats': 5_800,
+  'docs/ledger': 21_000,
+  'docs/network': 17_000,
+  'docs/operate': 15_700,
+  'docs/reference': 17_300,
+  'docs/samples': 3_200,
+  'docs/start': 5_100,
+  'docs/storage': 7_500,
+  'docs/upgrade': 5_000,
+  'docs/validator': 9_800,
+}
+
+test('each folder of the manual stays within its words', () => {
+  const pages = DOCUMENTS.filter(({ path }) => path.startsWith('docs/'))
+  for (const [folder, own] of Map.groupBy(pages, ({ path }) => posix.dirname(path))) {
+    const words = wordsOf(own.map(({ text }) => text.split('<!-- The rest of this page is made')[0]).join('\n'))
+    expect.soft(words, folder).toBeLessThanOrEqual(MOST_WORDS[folder] ?? 0)
+  }
 })
 
 test.each([
@@ -33,14 +54,22 @@ test.each([
   expect(wordsIn(steps.join('\n'))).toBeLessThanOrEqual(most)
 })
 
-test('every page and heading that this or a released program names exists', () => {
-  const named = ['shared/src', 'node-runtime/src', 'worker/src']
-    .flatMap((folder) => sourceFiles(folder, /\.tsx?$/))
-    .flatMap(({ text }) => text.match(/(?<=docs\/|decide\(')[a-z-]+\.md(#[\w-]+)?/g) ?? [])
-  const broken = [...printed, ...named].filter((link) => {
+/** @param links from `docs` */
+function missingIn(pages: readonly SourceFile[], links: readonly string[]): string[] {
+  return links.filter((link) => {
     const [file, anchor] = link.split('#')
-    const text = MANUAL.find(({ path }) => path === `docs/${file}`)?.text
+    const text = pages.find(({ path }) => path === posix.join('docs', file!))?.text
     return text === undefined || (anchor !== undefined && !anchorsOf(text).has(anchor))
   })
-  expect(broken).toEqual([])
+}
+
+test('every page and heading that the program names exists', () => {
+  const named = ['shared/src', 'node-runtime/src', 'node-runtime/samples', 'worker/src']
+    .flatMap((folder) => sourceFiles(folder, /\.(tsx?|toml)$/))
+    .flatMap(({ text }) => text.match(/(?<=docs\/|decide\('|page\(')[a-z/-]+\.md(#[\w-]+)?/g) ?? [])
+  expect(missingIn(DOCUMENTS, named)).toEqual([])
+})
+
+test('a package has every page and heading that a released program names, or forwards it', () => {
+  expect(missingIn([...DOCUMENTS, ...forwardingPages()], printed)).toEqual([])
 })

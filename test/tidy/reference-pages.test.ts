@@ -26,7 +26,7 @@ function expectPageToEndWith(path: string, sections: string): void {
   expectFileToBe(path, `${text.split(MARK)[0]}${MARK}\n\n${sections}\n`)
 }
 
-test('docs/commands.md has every command with all its options, as the help describes them', async () => {
+test('docs/reference/commands.md has every command with all its options, as the help describes them', async () => {
   const program = await wholeProgram()
   const sections = commandSections(program)
   const check = (command: Command, name: string): void => {
@@ -37,19 +37,19 @@ test('docs/commands.md has every command with all its options, as the help descr
     expect(documented, name).toEqual(expect.arrayContaining(command.options.map(({ flags }) => flags)))
   }
   check(program, 'baton')
-  expectPageToEndWith('docs/commands.md', sections)
+  expectPageToEndWith('docs/reference/commands.md', sections)
 })
 
-test('docs/errors.md has every error code, as the command explains it', () => {
+test('docs/reference/errors.md has every error code, as the command explains it', () => {
   const sections = errorSections()
   expect(firstColumnOf(sections).sort()).toEqual(Object.keys(ERROR_CODES).sort())
-  expectPageToEndWith('docs/errors.md', sections)
+  expectPageToEndWith('docs/reference/errors.md', sections)
 })
 
-test('docs/alerts.md has every alert, as the table describes it', () => {
+test('docs/reference/alerts.md has every alert, as the table describes it', () => {
   const sections = alertSections()
   expect(firstColumnOf(sections).sort()).toEqual(Object.keys(ALERTS).sort())
-  expectPageToEndWith('docs/alerts.md', sections)
+  expectPageToEndWith('docs/reference/alerts.md', sections)
 })
 
 test('the general rules for Prometheus follow the table of alerts', () => {

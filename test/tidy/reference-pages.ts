@@ -23,7 +23,7 @@ const ALERT_COLUMNS = `## All alerts
 - **/health** is the status with which a node answers while it has this problem. With 200, the problem is listed as a warning. "master" means 503 on the
   master, and 200 on other nodes. Where the column is empty, only the control plane raises the alert.
 - **Prometheus** says whether it counts towards a [page](#pages), or only warns. Where the column is empty, the alert has no gauge.
-- **home** says whether a master with this problem still [goes home](operating.md#masters-go-home).`
+- **home** says whether a master with this problem still [goes home](../operate/operating.md#masters-go-home).`
 
 export function alertSections(): string {
   const status = { unhealthy: '503', 'unhealthy-master': 'master', warning: '200' }
@@ -32,7 +32,14 @@ export function alertSections(): string {
     notify === 'page' || notify === 'warn' ? notify : '',
     health === null ? '' : blocksHome ? 'no' : 'yes',
   ]
-  const rows = Object.entries(ALERTS).map(([code, row]) => [`\`${code}\``, row.meaning, row.remedy, ...cells(row)])
+  // The links of the table begin at `docs`.
+  const linked = (text: string) => text.replace(/\]\((?!#)/g, '](../')
+  const rows = Object.entries(ALERTS).map(([code, row]) => [
+    `\`${code}\``,
+    linked(row.meaning),
+    linked(row.remedy),
+    ...cells(row),
+  ])
   return `${ALERT_COLUMNS}\n\n${table(['code', 'meaning', 'what to do', '/health', 'Prometheus', 'home'], rows.sort())}`
 }
 

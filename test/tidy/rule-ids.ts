@@ -49,7 +49,7 @@ export interface RuleText {
   readonly text: string
 }
 
-/** The rules of `docs/rules.md`: each is a heading that begins with its id, and what follows up to the next heading. */
+/** The rules of `shared/RULES.md`: each is a heading that begins with its id, and what follows up to the next heading. */
 export function textsOfRules(text: string): RuleText[] {
   return text
     .split(/^#+ /m)

@@ -6,7 +6,7 @@ import { sourceFiles } from './source-files.ts'
 const specs = sourceFiles('.', /SPEC\.md$/)
 const declared = rulesOfSpecs(specs)
 const titled = rulesOfTitles(sourceFiles('test', /\.test\.ts$/).filter(({ path }) => !path.startsWith('test/tidy/')))
-const manual = page('docs/rules.md')
+const manual = page('shared/RULES.md')
 
 test('every machine has a SPEC.md', () => {
   expect(specs.map(({ path }) => path.split('/').at(-2)).sort()).toEqual(
@@ -24,7 +24,7 @@ test('every rule that a test names stands in a SPEC.md', () => {
   expect(unknown).toEqual([])
 })
 
-test('every rule of docs/rules.md that is built is declared in a SPEC.md', () => {
+test('every rule of shared/RULES.md that is built is declared in a SPEC.md', () => {
   const rules = rulesOfSpecs([manual])
   expect(rules.size).toBeGreaterThan(40)
   expect([...rules].filter(([id, { built }]) => built && !declared.has(id)).map(([id]) => id)).toEqual([])
@@ -33,7 +33,7 @@ test('every rule of docs/rules.md that is built is declared in a SPEC.md', () =>
 describe('a rule is stated once', () => {
   const texts = textsOfRules(manual.text)
 
-  test('docs/rules.md has one text for each', () => {
+  test('shared/RULES.md has one text for each', () => {
     expect(texts.length).toBeGreaterThan(40)
     expect(new Set(texts.map(({ id }) => id)).size).toBe(texts.length)
   })

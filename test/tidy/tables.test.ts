@@ -17,13 +17,13 @@ import { configSchema, knownKeys } from '../../node-runtime/src/setup/config/sch
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
 import { ROOT } from './source-files.ts'
 
-const configuration = page('docs/configuration.md').text
+const configuration = page('docs/reference/configuration.md').text
 
 function source(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8')
 }
 
-describe('docs/configuration.md', () => {
+describe('docs/reference/configuration.md', () => {
   test('has every setting of baton.toml, and no other', () => {
     const { '': top = [], ...tables } = knownKeys(configSchema('/', engineSchema(ENGINE_KINDS)))
     const settings = [
@@ -60,13 +60,13 @@ describe('docs/configuration.md', () => {
   })
 })
 
-test.each(['docs/ledger.md', 'docs/signing.md'])('%s names every action of the ledger', (path) => {
+test.each(['docs/ledger/ledger.md', 'docs/formats/signing.md'])('%s names every action of the ledger', (path) => {
   const { text } = page(path)
   expect(Object.keys(OWNED_ACTIONS).filter((kind) => !new RegExp(`[\`"]${kind}[\`"]`).test(text))).toEqual([])
 })
 
-describe('docs/api.md', () => {
-  const { text } = page('docs/api.md')
+describe('docs/reference/api.md', () => {
+  const { text } = page('docs/reference/api.md')
 
   test('has every route of a node, and no other', () => {
     const documented = firstColumnOf(text).filter((code) => /^[A-Z]+ \//.test(code))
@@ -99,15 +99,17 @@ describe('docs/api.md', () => {
   })
 })
 
-test('docs/memory.md has every share of the budget', () => {
-  const page = readFileSync(new URL('../../docs/memory.md', import.meta.url), 'utf8')
+test('docs/reference/memory.md has every share of the budget', () => {
+  const page = readFileSync(new URL('../../docs/reference/memory.md', import.meta.url), 'utf8')
   const rows = [...page.matchAll(/^\| `?(\w+)`? \| (\d+) \| (\d+) \| (\d+) \|/gm)]
   const table = Object.fromEntries(rows.map(([, name, ...columns]) => [name, columns.map(Number)]))
   expect(table).toEqual({ ...SHARES, budget: Object.values(BUDGET_MIB) })
 })
 
-test('docs/commands.md has every exit status, and says after which systemd starts a node again', () => {
-  const rows = sectionOf(page('docs/commands.md').text, 'Exit statuses').matchAll(/^\| (\d+) \|.*\| (yes|no) \|$/gm)
+test('docs/reference/commands.md has every exit status, and says after which systemd starts a node again', () => {
+  const rows = sectionOf(page('docs/reference/commands.md').text, 'Exit statuses').matchAll(
+    /^\| (\d+) \|.*\| (yes|no) \|$/gm,
+  )
   const documented = [...rows].map(([, status, again]) => [Number(status), again])
   const statuses = [EXIT_USAGE, ...Object.values(EXIT_STATUS)].sort()
   expect(documented).toEqual(statuses.map((status) => [status, FINAL_STATUSES.includes(status) ? 'no' : 'yes']))

@@ -59,7 +59,7 @@ test('the changelog has this version and every released one, the newest first', 
 })
 
 test('the page on upgrades has the steps from each version to the next', () => {
-  const text = page('docs/upgrades.md').text + page('docs/older-versions.md').text
+  const text = page('docs/upgrade/upgrades.md').text + page('docs/upgrade/older-versions.md').text
   for (const [at, { version }] of RELEASES.entries()) {
     expect(text).toContain(`## From ${version} to ${RELEASES[at + 1]?.version ?? VERSION}\n`)
   }

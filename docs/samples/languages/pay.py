@@ -1,6 +1,6 @@
 """Pays once, however often it is run: python3 pay.py NODE,NODE,... KEY-FILE ACCOUNT AMOUNT ASSET REFERENCE [GENESIS-FILE]
 
-With genesis, it proves the receipt. Needs Python 3.9, the package cryptography, and proof.py. docs/signing.md specifies the bytes.
+With genesis, it proves the receipt. Needs Python 3.9, the package cryptography, and proof.py. docs/formats/signing.md specifies the bytes.
 """
 import base64
 import hashlib

@@ -14,7 +14,7 @@ import {
   sha256Of,
   standardText,
 } from '../components.ts'
-import { packagedPage } from '../package-readme.ts'
+import { forwardingPages, packagedPage } from '../package-readme.ts'
 import { type Build, below, type Entry, filesIn } from './files.ts'
 import { inlinedInMiniflare, inlinedInNode } from './inlined.ts'
 import * as inputs from './inputs.ts'
@@ -103,12 +103,13 @@ function trackedFiles(): Entry[] {
   const lines = run('git', ['ls-files', '--stage', '-z', '--', ...names], { cwd: ROOT })
     .split('\0')
     .slice(0, -1)
-  return lines.map((line) => {
+  const files = lines.map((line) => {
     const tracked = line.slice(line.indexOf('\t') + 1)
     const [path, from] = [tracked.replace(/^node-runtime\//, ''), join(ROOT, tracked)]
     const content = path.endsWith('.md') ? { text: packagedPage(path, readFileSync(from, 'utf8')) } : { from }
     return { path, isProgram: line.startsWith('100755'), ...content }
   })
+  return [...files, ...forwardingPages()]
 }
 
 function withVerifier(program: Part, arch: inputs.Architecture): Part {

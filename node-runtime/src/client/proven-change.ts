@@ -34,7 +34,7 @@ export async function executed(
   // A node refuses at once what cannot succeed any more, and the ledger refuses the rest in a receipt.
   const refused = (why: string) => {
     const { refusal = '' } = readRefusal(why)
-    const remedy = remedies[refusal] ?? 'see docs/ledger-reference.md, "Refusals"'
+    const remedy = remedies[refusal] ?? 'see docs/ledger/ledger.md, "Refusals"'
     return new BatonError('TRANSACTION_REJECTED', `${why}. Nothing has changed`, { remedy, details: { refusal } })
   }
   const { id, bytes } = await client.sign(key, actions)

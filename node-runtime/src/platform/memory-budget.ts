@@ -4,7 +4,7 @@ import { sharedLimit } from './cgroup.ts'
 
 export const MIB = 2 ** 20
 
-/** MiB with the least, the default and the largest budget. A budget between two columns gets a share between them. docs/memory.md explains each row. */
+/** MiB with the least, the default and the largest budget. A budget between two columns gets a share between them. docs/reference/memory.md explains each row. */
 export const SHARES = {
   program: [144, 144, 144],
   blocks: [32, 32, 32],

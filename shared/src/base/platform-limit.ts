@@ -37,7 +37,7 @@ export function limitInException(exception: unknown): BatonError | null {
   const what = FREE_TIER.exec(message)?.[1]
   if (what !== undefined) return freePlan(`Durable Objects: ${what}`)
   if (/SQLITE_(FULL|IOERR|READONLY|CANTOPEN)/.test(message)) {
-    const remedy = 'make room on the disk of the control plane, or start a spare: see docs/control-plane.md'
+    const remedy = 'make room on the disk of the control plane, or start a spare: see docs/network/control-plane.md'
     return new BatonError('UNREACHABLE', `the disk of the control plane cannot store a decision: ${message}`, {
       remedy,
     })
@@ -61,7 +61,7 @@ export function outageInException(exception: unknown): BatonError | null {
 function notLetThrough(means: string): BatonError {
   const message = `Cloudflare has stopped the request with ${means}; switch that off for this host name`
   const remedy =
-    "the account's owner finds the rule under Security, Events in Cloudflare's dashboard: see docs/control-plane.md"
+    "the account's owner finds the rule under Security, Events in Cloudflare's dashboard: see docs/network/control-plane.md"
   return new BatonError('UNREACHABLE', message, { remedy })
 }
 

@@ -31,7 +31,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
   if (spare && [spare, ...more].every((one) => hasAlert(one, code))) return remedyOfAlert(code, spare.node, cluster)
   // The rebuild costs a vote that the chain may need, and a program that is still wrong does not get it back.
   if (first === 'rebuild' && needsBothNodes(cluster) && !hasNothingToLose(node, cluster))
-    return remedy([decide('nodes.md#rebuild-a-node', [node])], rebuild(node, cluster))
+    return remedy([decide('network/nodes.md#rebuild-a-node', [node])], rebuild(node, cluster))
   const stepsOf = (fix: AlertFix | undefined): readonly Step[] => {
     switch (fix) {
       case undefined:
@@ -41,7 +41,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
       case 'rebuild':
         return rebuild(node, cluster)
       case 'decide':
-        return [decide('alerts.md', [node])]
+        return [decide('reference/alerts.md', [node])]
       case 'fix-setting':
         return [act(fix, [node], setting), act('restart', [node])]
       case 'fix-host':
@@ -54,15 +54,15 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
     case 'fork':
       return remedy([FORK_PAGE])
     case 'key-replaced':
-      return remedy([decide('own-arbiter.md#replace-a-host-or-its-key', [node])])
+      return remedy([decide('network/own-arbiter.md#replace-a-host-or-its-key', [node])])
     case 'master-outdated':
       return remedy([operate(cluster.cluster, 'failover')])
     case 'hsm':
-      return remedy([act('fix-hsm', [node])], [decide('hsm.md', [node])])
+      return remedy([act('fix-hsm', [node])], [decide('validator/hsm.md', [node])])
     case 'key-missing':
-      return remedy([act('fix-files', [node], 'the file of engine.key')], [decide('shares.md', [node])])
+      return remedy([act('fix-files', [node], 'the file of engine.key')], [decide('validator/shares.md', [node])])
     case 'shares-missing':
-      return remedy([decide('shares.md', [node])])
+      return remedy([decide('validator/shares.md', [node])])
     case 'engine-ends':
       return remedy([act('fix-engine', [node], 'its log, its configuration and its database')])
     case 'engine-stopped':

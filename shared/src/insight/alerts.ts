@@ -1,6 +1,6 @@
 /**
  * Every alert of a node and of the control plane, and what follows from it. `/health` lists problems in the order of this table. The general rules for
- * Prometheus and docs/alerts.md are made from it: `UPDATE_MANUAL=1 npm run test:tidy`.
+ * Prometheus and docs/reference/alerts.md are made from it: `UPDATE_MANUAL=1 npm run test:tidy`.
  */
 
 import type { AuthorityAlert } from '../core/mastership/registry/alerts.ts'
@@ -119,7 +119,7 @@ const TABLE = {
     fix: ['fix-setting'],
     setting: '[engine]',
     meaning: 'The cluster has an engine, and this node has none, so it is not elected.',
-    remedy: '[Give it the engine](engines.md#a-node-without-the-engine).',
+    remedy: '[Give it the engine](start/engines.md#a-node-without-the-engine).',
   },
   'engine-behind': {
     health: 'unhealthy',
@@ -128,7 +128,7 @@ const TABLE = {
     traits: ['of-engine'],
     fix: ['fix-engine'],
     meaning:
-      'The [CometBFT process](cometbft.md) or [other engine](engines.md) of this node does not run, hangs, or lacks blocks, or the node lacks its share or a working [HSM](hsm.md). The node cannot take over.',
+      'The [CometBFT process](validator/cometbft.md) or [other engine](start/engines.md) of this node does not run, hangs, or lacks blocks, or the node lacks its share or a working [HSM](validator/hsm.md). The node cannot take over.',
     remedy: 'The message says why; see also the log of the engine.',
   },
   'signs-nothing': {
@@ -139,7 +139,8 @@ const TABLE = {
     fix: ['decide'],
     meaning:
       'The master refuses the requests of its CometBFT process: it does not know all that the validator has signed, the process runs another chain, or the refusals have lasted for ten seconds.',
-    remedy: 'The message says why, and names the command: [refused requests](sign-state.md#refused-requests).',
+    remedy:
+      'The message says why, and names the command: [refused requests](validator/sign-state.md#refused-requests).',
   },
   'missed-blocks': {
     health: 'warning',
@@ -169,7 +170,7 @@ const TABLE = {
     rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
     fix: ['fix-network'],
-    meaning: 'The network is [split](splits.md), and the chain continues on the side of this node.',
+    meaning: 'The network is [split](operate/splits.md), and the chain continues on the side of this node.',
     remedy: 'Fix the connection.',
   },
   'side-lost': {
@@ -179,7 +180,7 @@ const TABLE = {
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The nodes that ran the chain are silent, and the others cannot continue by themselves.',
-    remedy: '`baton status` names them, and [the ways out](splits.md#if-the-chosen-side-is-lost).',
+    remedy: '`baton status` names them, and [the ways out](operate/splits.md#if-the-chosen-side-is-lost).',
   },
   'cut-off': {
     health: 'unhealthy',
@@ -200,7 +201,7 @@ const TABLE = {
     fix: ['wait', 'decide'],
     meaning:
       'The chain has stalled: a block is due, and has not come for five seconds. The message names the members that do not vote, or have other results.',
-    remedy: '[Start here](operating.md#something-is-wrong-start-here).',
+    remedy: '[Start here](operate/operating.md#something-is-wrong-start-here).',
   },
   'no-quorum': {
     health: 'warning',
@@ -235,7 +236,7 @@ const TABLE = {
     blocksHome: true,
     fix: ['decide'],
     meaning: 'The owner has revoked the key of this node. The node gets no links, and cannot become master.',
-    remedy: 'If that was a mistake, [give the node a new key](keys.md#replace-the-key-of-a-node).',
+    remedy: 'If that was a mistake, [give the node a new key](network/keys.md#replace-the-key-of-a-node).',
   },
   'authority-down': {
     health: 'unhealthy',
@@ -247,7 +248,7 @@ const TABLE = {
     meaning:
       'The control plane is unreachable, or refuses the node. A failover, and the removal of a lost standby, wait unless a linked node reaches the control plane.',
     remedy:
-      'Check the outbound HTTPS connection of the host, and `/healthz` of the control plane. If the message names a limit of Cloudflare, [change the plan](deployment.md#what-the-control-plane-costs).',
+      'Check the outbound HTTPS connection of the host, and `/healthz` of the control plane. If the message names a limit of Cloudflare, [change the plan](network/deployment.md#what-the-control-plane-costs).',
   },
   resync: {
     health: 'unhealthy',
@@ -264,7 +265,7 @@ const TABLE = {
     traits: ['of-wait', 'quoted'],
     fix: ['wait', 'decide'],
     meaning: "A restarted follower does not know the highest epoch yet, or is a standby without its master's log.",
-    remedy: 'Start the nodes that the message names: [restarts](restarts.md#what-a-restarted-node-waits-for).',
+    remedy: 'Start the nodes that the message names: [restarts](operate/restarts.md#what-a-restarted-node-waits-for).',
   },
   returning: {
     health: 'unhealthy',
@@ -273,7 +274,7 @@ const TABLE = {
     traits: ['of-wait', 'quoted'],
     fix: ['wait', 'decide'],
     meaning: 'A restarted master waits for other nodes, and does not vote yet.',
-    remedy: 'Start the nodes that the message names: [restarts](restarts.md#what-a-restarted-node-waits-for).',
+    remedy: 'Start the nodes that the message names: [restarts](operate/restarts.md#what-a-restarted-node-waits-for).',
   },
   'needs-every-node': {
     health: 'warning',
@@ -322,7 +323,7 @@ const TABLE = {
     meaning:
       'Two grants name different masters for one token, or a node was granted against what its master had signed.',
     remedy:
-      "Stop the node; the others take over. The authority's key may be stolen: [security.md](security.md#what-a-stolen-control-plane-can-do).",
+      "Stop the node; the others take over. The authority's key may be stolen: [security.md](reference/security.md#what-a-stolen-control-plane-can-do).",
   },
   quarantined: {
     health: 'unhealthy',
@@ -331,7 +332,7 @@ const TABLE = {
     traits: ['own-problem', 'quoted'],
     fix: ['decide'],
     meaning: 'The node is barred.',
-    remedy: '[Barred nodes](operating.md#barred-nodes).',
+    remedy: '[Barred nodes](operate/operating.md#barred-nodes).',
   },
   'order-waits': {
     health: 'unhealthy',
@@ -340,7 +341,7 @@ const TABLE = {
     traits: ['own-problem'],
     fix: ['decide'],
     meaning:
-      'The master was ordered away, but stays master, because no other node can take over. The arbiter also raises it while a master has [too many errors](moves.md) and no standby could do better.',
+      'The master was ordered away, but stays master, because no other node can take over. The arbiter also raises it while a master has [too many errors](operate/moves.md) and no standby could do better.',
     remedy:
       '`baton explain c1` says why. Start the standby (`systemctl start baton` on its host), end a pause (`baton resume c1`), or end the wait of a standby that has failed as master (`baton clear c1-n2`).',
   },
@@ -360,7 +361,7 @@ const TABLE = {
     traits: ['quoted'],
     fix: ['decide'],
     meaning:
-      'A [probe](rules.md#rg14-probes) of the control plane has found that no new connection can be made, its TLS certificate ends soon, or its disk is nearly full.',
+      'A [probe](../shared/RULES.md#rg14-probes) of the control plane has found that no new connection can be made, its TLS certificate ends soon, or its disk is nearly full.',
     remedy:
       'Fix what the message names, and do not restart this node before. `baton control-plane check` repeats the probe.',
   },
@@ -371,7 +372,7 @@ const TABLE = {
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The registry grants nothing.',
-    remedy: '[restore.md](restore.md).',
+    remedy: '[restore.md](operate/restore.md).',
   },
   paused: {
     health: 'warning',
@@ -388,7 +389,7 @@ const TABLE = {
     blocksHome: true,
     fix: ['decide'],
     meaning: 'The certificate ends within 30 days, or is signed by an owner key that was replaced.',
-    remedy: '[Renew it](keys.md#renew-a-certificate).',
+    remedy: '[Renew it](network/keys.md#renew-a-certificate).',
   },
   'revoked-master': {
     health: 'unhealthy',
@@ -406,7 +407,7 @@ const TABLE = {
     rule: 'BatonBlockDamaged',
     fix: ['wait', 'fix-host'],
     meaning:
-      'A stored block differs from what the network has signed. The node does not serve it, and [fetches it again](nodes.md#damaged-blocks).',
+      'A stored block differs from what the network has signed. The node does not serve it, and [fetches it again](network/nodes.md#damaged-blocks).',
     remedy: 'Check the disk.',
   },
   'last-copy': {
@@ -416,7 +417,7 @@ const TABLE = {
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     fix: ['decide'],
     meaning:
-      'This node is to [drop old blocks](retention.md#the-last-copy), and neither its cluster nor enough other members keep or archive them. So it keeps them, and its disk fills.',
+      'This node is to [drop old blocks](storage/retention.md#the-last-copy), and neither its cluster nor enough other members keep or archive them. So it keeps them, and its disk fills.',
     remedy: 'Let one node of the cluster archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
   },
   'backup-old': {
@@ -426,7 +427,7 @@ const TABLE = {
     traits: ['starts-at-zero', 'quoted'],
     fix: ['decide'],
     meaning:
-      'The newest [backup](backup.md#back-up-every-day) is too old or missing, or the blocks that follow it are gone.',
+      'The newest [backup](storage/backup.md#back-up-every-day) is too old or missing, or the blocks that follow it are gone.',
     remedy:
       'Read why the timer or the job fails, and run it. To end the watch, remove `backup.maxAge`, and delete `data/last-backup.json`.',
   },
@@ -437,9 +438,9 @@ const TABLE = {
     traits: ['starts-at-zero', 'of-ledger', 'quoted'],
     fix: ['decide'],
     meaning:
-      'The [archive](archives.md#a-gap) folder lacks blocks that this node does not have, or the node [cannot execute the later blocks](copies.md#later-blocks-that-a-node-cannot-execute) of a folder. The message says which.',
+      'The [archive](storage/archives.md#a-gap) folder lacks blocks that this node does not have, or the node [cannot execute the later blocks](storage/copies.md#later-blocks-that-a-node-cannot-execute) of a folder. The message says which.',
     remedy:
-      'Bring the missing files into the folder. If they are kept elsewhere, or are lost, set `archive.from`. After a restore, [follow its steps](backup.md#after-the-loss-of-every-disk).',
+      'Bring the missing files into the folder. If they are kept elsewhere, or are lost, set `archive.from`. After a restore, [follow its steps](storage/backup.md#after-the-loss-of-every-disk).',
   },
 
   // Background work (HI1).
@@ -447,22 +448,23 @@ const TABLE = {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
     fix: ['decide'],
     meaning:
-      'No peer gives the [earlier blocks](network-reference.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
+      'No peer gives the [earlier blocks](network/nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
     remedy:
-      'Start a node that has all blocks. [Upgrade](older-versions.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](archives.md#fill-a-node), or set `history.fetch = false`.',
+      'Start a node that has all blocks. [Upgrade](upgrade/older-versions.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](storage/archives.md#fill-a-node), or set `history.fetch = false`.',
   },
   'archive-stuck': {
     ...stuck('this node cannot archive its blocks, so it drops none of them'),
     fix: ['fix-files', 'fix-setting'],
     setting: 'archive.folder',
     explains: ['disk-full', 'disk-fills', 'retention-stuck'],
-    meaning: 'The [archive](archives.md) folder is missing, full, read-only or silent, or a stored block is damaged.',
+    meaning:
+      'The [archive](storage/archives.md) folder is missing, full, read-only or silent, or a stored block is damaged.',
     remedy: 'The message says which. Act before the disk of the node is full.',
   },
   'retention-stuck': {
     ...stuck('this node cannot drop enough blocks, so its database grows', 'of-disk'),
     fix: ['decide'],
-    meaning: 'The node cannot keep its [retention](retention.md).',
+    meaning: 'The node cannot keep its [retention](storage/retention.md).',
     remedy: 'The message says why, and what to do.',
   },
   'snapshot-stuck': {
@@ -482,7 +484,8 @@ const TABLE = {
     ...stuck('a damaged block cannot be replaced'),
     fix: ['decide', 'rebuild'],
     meaning: 'No peer gives the damaged block, or the damage lies in the database file around it.',
-    remedy: 'Start a node that has all blocks, or [rebuild this one](nodes.md#rebuild-a-node), as the message says.',
+    remedy:
+      'Start a node that has all blocks, or [rebuild this one](network/nodes.md#rebuild-a-node), as the message says.',
   },
   'scan-stuck': {
     ...stuck('the stored blocks cannot be checked for damage'),
@@ -493,20 +496,20 @@ const TABLE = {
   'index-stuck': {
     ...stuck('the index of transactions does not grow, so searches miss new transactions', 'of-ledger'),
     fix: ['free-space', 'decide'],
-    meaning: 'The [index](reading.md#find-transactions) does not grow, so searches miss new transactions.',
+    meaning: 'The [index](ledger/reading.md#find-transactions) does not grow, so searches miss new transactions.',
     remedy: 'The message says why. Mostly: free space.',
   },
   'renewal-stuck': {
     ...stuck('the certificate of this node cannot be renewed'),
     fix: ['decide'],
     meaning: "The renewal of the node's certificate is due, and fails.",
-    remedy: 'The message says why. [Renew it by hand](keys.md#renew-a-certificate) before it expires.',
+    remedy: 'The message says why. [Renew it by hand](network/keys.md#renew-a-certificate) before it expires.',
   },
   'reload-stuck': {
     ...stuck('a file under [api] cannot be loaded, so its old content stays in use'),
     fix: ['fix-files'],
     meaning:
-      'A changed certificate, key or list under `[api]` [is refused](host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
+      'A changed certificate, key or list under `[api]` [is refused](operate/host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
     remedy: 'The message names the file. Fix it before the next start.',
   },
   'disk-watch-stuck': {
@@ -526,13 +529,13 @@ const TABLE = {
     ...stuck('the list of the nodes that have an engine cannot be stored, so a restart would forget it'),
     fix: ['fix-files', 'free-space'],
     meaning:
-      'The node cannot store [which nodes have an engine](engines.md#a-node-without-the-engine). It would forget that in a restart.',
+      'The node cannot store [which nodes have an engine](start/engines.md#a-node-without-the-engine). It would forget that in a restart.',
     remedy: 'The message names the file. Check the permissions of the data folder.',
   },
   'availability-stuck': {
     ...stuck('the record of availability cannot be saved, so a restart loses its newest part', 'of-ledger'),
     fix: ['fix-files', 'free-space'],
-    meaning: 'The [record of availability](availability.md) cannot be saved. A restart loses its newest part.',
+    meaning: 'The [record of availability](operate/availability.md) cannot be saved. A restart loses its newest part.',
     remedy: 'Check the space and the permissions of the data folder.',
   },
   'members-stuck': {
@@ -541,7 +544,7 @@ const TABLE = {
     meaning:
       'This node cannot give a change of the members to the control plane, or cannot get one from it. Until then a newcomer gets no master, and a former member keeps its sessions.',
     remedy:
-      'The message says why. [Upgrade](older-versions.md#while-older-programs-run) a control plane that runs an older program.',
+      'The message says why. [Upgrade](upgrade/older-versions.md#while-older-programs-run) a control plane that runs an older program.',
   },
   'history-differs': {
     health: 'warning',
@@ -549,9 +552,9 @@ const TABLE = {
     blocksHome: false,
     fix: ['decide'],
     meaning:
-      'The chain has [forked](copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
+      'The chain has [forked](storage/copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](operate/restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
     remedy:
-      'Delete and rebuild nothing yet. If the message names no fork, see [when the histories differ](restarts.md#when-the-histories-differ).',
+      'Delete and rebuild nothing yet. If the message names no fork, see [when the histories differ](operate/restarts.md#when-the-histories-differ).',
   },
   'activation-stuck': {
     ...stuck('this observer was promoted, but does not get its vote'),
@@ -565,7 +568,7 @@ const TABLE = {
     fix: ['fix-network', 'fix-setting'],
     setting: 'links.relays',
     meaning:
-      'The node has no session with one of its [relays](firewalls.md). Links that need a relay depend on the others.',
+      'The node has no session with one of its [relays](network/firewalls.md). Links that need a relay depend on the others.',
     remedy: 'The message says why. Start the relay, or check the firewall and the proxy.',
   },
   'direct-link-stuck': {
@@ -590,7 +593,7 @@ const TABLE = {
     traits: ['of-disk', 'quoted'],
     fix: ['free-space'],
     meaning: 'The disk is full. The node neither votes nor stores blocks, and only answers reads.',
-    remedy: '[Make room](disk.md#make-room). The node then goes on by itself.',
+    remedy: '[Make room](storage/disk.md#make-room). The node then goes on by itself.',
   },
   'disk-full': {
     health: 'warning',
@@ -600,7 +603,7 @@ const TABLE = {
     fix: ['free-space'],
     explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck'],
     meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
-    remedy: '[Make room](disk.md#make-room).',
+    remedy: '[Make room](storage/disk.md#make-room).',
   },
   'disk-fills': {
     health: 'warning',
@@ -608,8 +611,8 @@ const TABLE = {
     blocksHome: true,
     fix: ['free-space'],
     meaning:
-      'The disk [will be full](disk.md#the-forecast) within seven days, or a tenth of it is left, or 16 GB of a large one.',
-    remedy: '[Make room](disk.md#make-room).',
+      'The disk [will be full](storage/disk.md#the-forecast) within seven days, or a tenth of it is left, or 16 GB of a large one.',
+    remedy: '[Make room](storage/disk.md#make-room).',
   },
   'memory-short': {
     health: 'warning',
@@ -618,7 +621,7 @@ const TABLE = {
     traits: ['starts-at-zero'],
     fix: ['fix-host'],
     meaning:
-      'The process has nearly all of its [budget of memory](memory.md). In a container, the system kills it at the limit.',
+      'The process has nearly all of its [budget of memory](reference/memory.md). In a container, the system kills it at the limit.',
     remedy: 'Give it more memory. If it has an application of your own, check what that keeps.',
   },
   'clock-off': {
@@ -638,7 +641,7 @@ const TABLE = {
     fix: ['decide'],
     meaning:
       "The date of the chain is more than an hour ahead of the host's clock. Quotas do not begin anew, and changes of the members expire at once.",
-    remedy: 'If the clock is right, see [a chain with a wrong date](upgrades.md#a-chain-with-a-wrong-date).',
+    remedy: 'If the clock is right, see [a chain with a wrong date](upgrade/upgrades.md#a-chain-with-a-wrong-date).',
   },
   'slow-node': {
     health: 'warning',
@@ -647,7 +650,7 @@ const TABLE = {
     traits: ['starts-at-zero', 'quoted'],
     fix: ['fix-host'],
     meaning:
-      'A node is [clearly slower](moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it. Or a fault that is too short for an alert has come five times in ten minutes.',
+      'A node is [clearly slower](operate/moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it. Or a fault that is too short for an alert has come five times in ten minutes.',
     remedy:
       'Check the disk, the load or the line of that host. Until then, faster nodes are master and standby, if there are enough.',
   },
@@ -659,9 +662,9 @@ const TABLE = {
     traits: ['starts-at-zero'],
     fix: ['decide'],
     meaning:
-      'For 15 s, a round trip has been [too long for the timings](configuration.md#timing-presets). The message names the preset that fits.',
+      'For 15 s, a round trip has been [too long for the timings](reference/configuration.md#timing-presets). The message names the preset that fits.',
     remedy:
-      'Check whether the line or a host is overloaded. Otherwise [change the policy](policies.md#change-the-policy-of-your-cluster) to that preset: `baton policy change --preset NAME`.',
+      'Check whether the line or a host is overloaded. Otherwise [change the policy](network/policies.md#change-the-policy-of-your-cluster) to that preset: `baton policy change --preset NAME`.',
   },
   'program-old': {
     health: 'warning',
@@ -671,7 +674,7 @@ const TABLE = {
     fix: ['upgrade'],
     meaning:
       "The members have agreed on a new version of the ledger rules, which the node's program does not know. The node stops before the first height of that version.",
-    remedy: 'Install the newest Baton on this host before that height: [upgrades](upgrades.md).',
+    remedy: 'Install the newest Baton on this host before that height: [upgrades](upgrade/upgrades.md).',
   },
   'application-missing': {
     health: 'warning',
@@ -682,7 +685,7 @@ const TABLE = {
     meaning:
       'The members have agreed on a module of the application that the node does not have. The node is not elected, and stops before the first height of that module.',
     remedy:
-      '[Install the module](applications.md#change-the-module): `baton application install FILE --config baton.toml`.',
+      '[Install the module](ledger/applications.md#change-the-module): `baton application install FILE --config baton.toml`.',
   },
   'owner-key-claimed': {
     health: 'warning',
@@ -692,7 +695,7 @@ const TABLE = {
     fix: ['decide'],
     meaning:
       "The other members have agreed that this member's owner key is lost. After a waiting time, another key can take over.",
-    remedy: 'If the key is not lost, the owner [objects](members.md#object) at once.',
+    remedy: 'If the key is not lost, the owner [objects](network/members.md#object) at once.',
   },
 
   // Raised at once, by an event.
@@ -702,7 +705,7 @@ const TABLE = {
     blocksHome: true,
     fix: ['decide'],
     meaning: 'The recovery cannot end, and the chain has stalled.',
-    remedy: '[Master and standby are both lost](operating.md#master-and-standby-are-both-lost).',
+    remedy: '[Master and standby are both lost](operate/operating.md#master-and-standby-are-both-lost).',
   },
   'recovery-fallback': {
     health: 'warning',
@@ -712,8 +715,8 @@ const TABLE = {
     traits: ['starts-at-zero', 'of-ledger'],
     fix: [],
     meaning:
-      'A master went on without some logs, or a node has found [later blocks](copies.md) than any database has. With an old disk, the member may contradict a vote.',
-    remedy: '[Check the disks](restarts.md#a-fallback).',
+      'A master went on without some logs, or a node has found [later blocks](storage/copies.md) than any database has. With an old disk, the member may contradict a vote.',
+    remedy: '[Check the disks](operate/restarts.md#a-fallback).',
   },
   'differs-from-network': {
     health: 'unhealthy',
@@ -721,9 +724,9 @@ const TABLE = {
     blocksHome: true,
     fix: ['rebuild', 'decide'],
     meaning:
-      'The node computed another result than the network, or has blocks that the network has [given up](restarts.md#give-up-blocks).',
+      'The node computed another result than the network, or has blocks that the network has [given up](operate/restarts.md#give-up-blocks).',
     remedy:
-      'Correct its program if that is the cause, then [rebuild it](nodes.md#rebuild-a-node), unless it is [repairing itself](rules.md#gu8-a-node-repairs-one-wrong-result). A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
+      'Correct its program if that is the cause, then [rebuild it](network/nodes.md#rebuild-a-node), unless it is repairing itself. A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },
   'module-ended-node': {
     health: 'warning',
@@ -732,7 +735,7 @@ const TABLE = {
     traits: ['quoted', 'starts-at-zero'],
     fix: [],
     meaning:
-      'A call into the module has [ended the node](module-limits.md#a-call-that-ends-the-node), which now refuses its sender or its action.',
+      'A call into the module has [ended the node](ledger/module-limits.md#a-call-that-ends-the-node), which now refuses its sender or its action.',
     remedy: 'Correct the module. The refusal ends after an hour.',
   },
   'state-repaired': {
@@ -742,7 +745,7 @@ const TABLE = {
     traits: ['quoted', 'starts-at-zero'],
     fix: [],
     meaning:
-      'The node computed a wrong result, and has [repaired itself](rules.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
+      'The node computed a wrong result, and has [repaired itself](../shared/RULES.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
     remedy: 'Check the memory and the program of that host. Then delete the folder that the message names.',
   },
   'differs-from-master': {
@@ -751,7 +754,7 @@ const TABLE = {
     blocksHome: true,
     fix: ['wait', 'decide'],
     meaning: 'The node and its master have different results.',
-    remedy: 'Compare their programs. If the other members agree with this node, it [takes over](moves.md).',
+    remedy: 'Compare their programs. If the other members agree with this node, it [takes over](operate/moves.md).',
   },
   'log-damaged': {
     health: 'unhealthy',
@@ -777,7 +780,7 @@ const TABLE = {
     fix: ['decide'],
     meaning: 'Two processes run with the key of one node. The later process is refused.',
     remedy:
-      'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](keys.md#revoke). The alert ends ten minutes after the last attempt of the copy.',
+      'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](network/keys.md#revoke). The alert ends ten minutes after the last attempt of the copy.',
   },
   'key-shares': {
     health: 'warning',
@@ -788,7 +791,7 @@ const TABLE = {
     meaning:
       "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share, or cannot hide its share or PIN from the chain's daemon.",
     remedy:
-      'Start the named node, or add its share. If it lies, replace its host and [renew the shares](shares.md#renew-the-shares).',
+      'Start the named node, or add its share. If it lies, replace its host and [renew the shares](validator/shares.md#renew-the-shares).',
   },
   'signed-twice': {
     health: 'warning',
@@ -832,7 +835,7 @@ const TABLE = {
     blocksHome: false,
     fix: ['fix-network'],
     meaning: 'The network is split, and the master moves to the side where the chain continues.',
-    remedy: '[Fix the connection](splits.md).',
+    remedy: '[Fix the connection](operate/splits.md).',
   },
   'data-loss-allowed': {
     health: null,

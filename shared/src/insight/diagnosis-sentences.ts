@@ -104,7 +104,7 @@ export function alertAdvice({ alert = '', cluster, plan }: Problem): string | un
   const row = alertRow(alert)
   if (row === undefined || (row.fix[0] === 'wait' && plan.steps[0]?.kind === 'wait')) return undefined
   return row.remedy
-    .replace(/\[(.*?)\]\((.*?)\)/g, (_, words, page) => `${words} (docs/${page.replace(/^#/, 'alerts.md#')})`)
+    .replace(/\[(.*?)\]\((.*?)\)/g, (_, words, page) => `${words} (docs/${page.replace(/^#/, 'reference/alerts.md#')})`)
     .replaceAll('`', '')
     .replace(/\bc1\b/g, () => cluster ?? 'CLUSTER')
 }

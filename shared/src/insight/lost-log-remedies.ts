@@ -39,7 +39,7 @@ export function remedyOfLostLogs({ found, overview, nodes }: Scene<InNetwork>): 
   const usual = down.length > 0 ? reviveFirst(down, asFallback(next, overview)) : next
   if (gapped.length === 0) return usual
   // AR5: an archive has blocks that would be given up.
-  const page = decide('backup.md#after-the-loss-of-every-disk', gapped)
+  const page = decide('storage/backup.md#after-the-loss-of-every-disk', gapped)
   const without = asFallback(usual, overview)
   if (unmounted.length === 0) return remedy([page], without)
   return remedy([act('fix-files', unmounted), act('restart', unmounted)], [page, ...without])

@@ -56,7 +56,7 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   const stopping = nodes.filter(({ node, up }) => node === step.on && up && arbiters.includes(node))
   if (silent.length > 0 && arbiters.length - silent.length - stopping.length < majorityOf(arbiters)) {
     const able = silentHolders([{ ...facts, nodes: silent }])
-    const replace = decide('own-arbiter.md#replace-a-host-or-its-key')
+    const replace = decide('network/own-arbiter.md#replace-a-host-or-its-key')
     return able.length === 0 ? remedy([replace]) : reviveFirst(able, [replace])
   }
   // LM7: such a node answers, and is neither an arbiter node nor a successor.

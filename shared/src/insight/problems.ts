@@ -79,7 +79,7 @@ const TABLE = {
         ? 'No node that was asked answers. Others may run: ask one with --url HOST:PORT.'
         : 'No node of the network is heard.',
     remedy: ({ nodes }) =>
-      nodes.length > 0 ? revive(nodes) : remedy([decide('operating.md#something-is-wrong-start-here')]),
+      nodes.length > 0 ? revive(nodes) : remedy([decide('operate/operating.md#something-is-wrong-start-here')]),
   },
   alone: {
     of: 'network',
@@ -107,7 +107,7 @@ const TABLE = {
     find: (place) => lostSites(place, true),
     sentence: (site, isDown) => `Site ${site} is ${state(isDown)}, and with it the control plane.`,
     remedy: ({ nodes }) =>
-      remedy([act('start-control-plane', []), ...revive(nodes).steps], [decide('control-plane.md')]),
+      remedy([act('start-control-plane', []), ...revive(nodes).steps], [decide('network/control-plane.md')]),
     note: 'Failovers wait for the control plane. Restore it elsewhere only if its host is switched off and stays away.',
   },
   'site-down': {
@@ -178,7 +178,7 @@ const TABLE = {
     explains: ['archive-gap'],
     find: ({ overview }) => !lacksLogs(overview) && byCause(overview, 'archive-unexecuted'),
     sentence: (nodes) => `A folder of ${nodes} has later blocks than the chain, and they cannot be executed.`,
-    remedy: ({ nodes }) => remedy([decide('copies.md#later-blocks-that-a-node-cannot-execute', names(nodes))]),
+    remedy: ({ nodes }) => remedy([decide('storage/copies.md#later-blocks-that-a-node-cannot-execute', names(nodes))]),
   },
   'node-cannot-start': {
     of: 'node',
@@ -205,13 +205,13 @@ const TABLE = {
   'engine-jailed': {
     ...ofVoting('jailed'),
     sentence: (name) => `${name} is jailed by the chain of its engine.`,
-    remedy: page('validator-status.md'),
+    remedy: page('validator/validator-status.md'),
     note: 'Fix the cause, then send the unjail transaction.',
   },
   'engine-out-of-set': {
     ...ofVoting('out-of-set'),
     sentence: (name) => `${name} is not in the validator set of its chain.`,
-    remedy: page('validator-status.md'),
+    remedy: page('validator/validator-status.md'),
     note: 'Check its stake, and that engine.key is its key.',
   },
   'master-cut-off': {
@@ -335,7 +335,7 @@ const TABLE = {
     severity: 'risk',
     find: ({ cluster }) => cluster.source === 'nobody',
     sentence: (name) => `Nothing is known about ${name}.`,
-    remedy: page('control-plane.md'),
+    remedy: page('network/control-plane.md'),
   },
   frozen: {
     of: 'cluster',
@@ -462,7 +462,7 @@ const TABLE = {
     severity: 'outage',
     find: ({ chain, overview }) => chain === 'stands' && (overview.split?.state ?? 'continues') === 'continues',
     sentence: () => 'The chain has stalled.',
-    remedy: ({ overview }) => remedy([settle(overview.clusters)], [decide('operating.md')]),
+    remedy: ({ overview }) => remedy([settle(overview.clusters)], [decide('operate/operating.md')]),
   },
 } satisfies Record<string, ProblemRow>
 

@@ -67,7 +67,7 @@ export function findMaster(scene: Scene<InCluster>): Remedy {
 
 export function restoreFailover(place: InCluster): Remedy {
   if (hasTooFewNodes(place.cluster)) return joinOrBringBack(place.cluster)
-  if (place.cluster.policy.syncReplicas === 0) return remedy([decide('policies.md')])
+  if (place.cluster.policy.syncReplicas === 0) return remedy([decide('network/policies.md')])
   return ofObstacle(place, place.next) ?? waits(place)
 }
 
@@ -95,12 +95,15 @@ export function ofEngine(place: InCluster): Remedy {
   if (obstacle !== null) return obstacle
   const master = cluster.nodes.find(({ role }) => role === 'master')
   const voting = votingIn(cluster)
-  if (voting !== null && awaitsAdoption(voting)) return remedy([decide('cometbft.md#bring-a-validator-under-baton')])
+  if (voting !== null && awaitsAdoption(voting))
+    return remedy([decide('validator/cometbft.md#bring-a-validator-under-baton')])
   if (master && hasAlert(master, 'engine-behind'))
     return remedy(remedyOfAlert('engine-behind', master.node, cluster).steps, explain(place))
   const on = masterOf(cluster)
   const step =
-    master && hasAlert(master, 'signs-nothing') ? decide('sign-state.md#refused-requests', on) : act('fix-engine', on)
+    master && hasAlert(master, 'signs-nothing')
+      ? decide('validator/sign-state.md#refused-requests', on)
+      : act('fix-engine', on)
   return remedy([step], explain(place))
 }
 
@@ -108,7 +111,7 @@ export function ofEngine(place: InCluster): Remedy {
 function joinOrBringBack({ nodes }: ClusterFacts): Remedy {
   const evicted = nodes.filter((node) => isRetired(node) && !node.obstacles.includes('revoked'))
   const { steps, otherwise } = revive(evicted)
-  return remedy([decide('keys.md#join-a-new-node')], [...steps, ...otherwise])
+  return remedy([decide('network/keys.md#join-a-new-node')], [...steps, ...otherwise])
 }
 
 /** RG5: a failover needs a successor and, with `required`, a standby for that one. */
@@ -171,7 +174,7 @@ function isFenced({ fencedMsAgo = Infinity, policy }: ClusterFacts): boolean {
 /** RG13: the registry restores itself when every node answers, also an evicted one. */
 export function endFreeze(facts: ClusterFacts): Remedy {
   const away = facts.nodes.filter(({ up, obstacles }) => !up && !obstacles.includes('revoked'))
-  if (away.length === 0) return remedy([decide('restore.md')])
+  if (away.length === 0) return remedy([decide('operate/restore.md')])
   return reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
 }
 

@@ -19,8 +19,8 @@ const BLOCK_MS = 100
 
 export const CAN_STOP = 'baton can-stop --wait 5m'
 export const REBUILD = 'baton rebuild --config baton.toml'
-export const FORK_PAGE = decide('copies.md#a-fork')
-export const RESULTS_PAGE = decide('applications.md#if-results-differ')
+export const FORK_PAGE = decide('storage/copies.md#a-fork')
+export const RESULTS_PAGE = decide('ledger/applications.md#if-results-differ')
 
 export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
   return { steps, otherwise }
@@ -54,7 +54,7 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
   const { cluster, observer } = facts
   const nodes = nodesOf([facts])
   const work = rebuildNow([node])
-  const byHand = [decide('nodes.md#rebuild-a-node', [node])]
+  const byHand = [decide('network/nodes.md#rebuild-a-node', [node])]
   if (hasNothingToLose(node, facts)) return work
   if (nodes.length === 1) return observer ? work : byHand
   if (!needsBothNodes(facts)) return [runOn(node, CAN_STOP), ...work]
@@ -99,14 +99,14 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
       ...nodes.flatMap(({ blockers = [] }) => blockers.flatMap(({ step }) => step ?? [])),
       ...ofSome('restart', hung),
       ...ofSome('start', others),
-      ...starting.map((node) => decide('host.md#logs', [node])),
+      ...starting.map((node) => decide('operate/host.md#logs', [node])),
     ],
     [
       // A process that hangs before it has locked its folder cannot be seen, and a start does nothing then.
       ...ofSome('restart', [...starting, ...unexplained]),
       ...ofSome('fix-network', unseen),
       ...unexamined.map((node) => runOn(node, 'baton status')),
-      ...examined.map((node) => decide('host.md#logs', [node])),
+      ...examined.map((node) => decide('operate/host.md#logs', [node])),
     ],
   )
 }
@@ -117,14 +117,14 @@ export function resume({ cluster }: ClusterFacts): Remedy {
 
 /** Somebody had a reason for an eviction, which Baton cannot check. */
 export function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
-  return remedy([decide('operating.md#evict-a-node', [node])], [operate(cluster, 'clear', node)])
+  return remedy([decide('operate/operating.md#evict-a-node', [node])], [operate(cluster, 'clear', node)])
 }
 
 /** A control plane that any node reaches is well, so the fault is with the other nodes. */
 export function reachControlPlane(overview: Overview, nodes: readonly NodeFacts[]): Remedy {
   const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down') && !isRefused(node)))
   const refused = names(nodes.filter(isRefused))
-  if (cutOff.length === 0 && refused.length > 0) return remedy([decide('alerts.md', refused)])
+  if (cutOff.length === 0 && refused.length > 0) return remedy([decide('reference/alerts.md', refused)])
   const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
   const network = act('fix-network', cutOff)
   return controlPlaneAnswers(overview)

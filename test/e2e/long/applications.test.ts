@@ -1,4 +1,4 @@
-/** The sample of docs/applications.md goes from its first module to its second one, on real processes. */
+/** The sample of docs/ledger/applications.md goes from its first module to its second one, on real processes. */
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'

@@ -1,4 +1,4 @@
-/** Backups of running nodes, and the restores of docs/backup.md. */
+/** Backups of running nodes, and the restores of docs/storage/backup.md. */
 
 import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

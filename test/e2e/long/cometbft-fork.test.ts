@@ -80,7 +80,7 @@ test(
     const status = await baton('status', '--url', network.node(before).files.apiAddress)
     expect(status).toMatchObject({ status: 78, output: expect.stringMatching(/^NOT VOTING/m) })
 
-    const typed = shellBlocksOf(page('docs/sign-state.md').text).find(({ text }) =>
+    const typed = shellBlocksOf(page('docs/validator/sign-state.md').text).find(({ text }) =>
       text.includes('cometbft fork'),
     )!.text
     const words = typed.trim().replace('cosmoshub-4', CHAIN_ID).replace('cosmoshub-5', FORKED).split(' ').slice(2, -2)

@@ -1,4 +1,4 @@
-/** From a running validator to a cluster of three hosts without a control plane, by the commands of docs/cometbft.md and those that they print. */
+/** From a running validator to a cluster of three hosts without a control plane, by the commands of docs/validator/cometbft.md and those that they print. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -56,7 +56,7 @@ test('[CLI27, SG3, SH5] one command writes a cluster with shares that takes over
   for (const { name } of chain.homes) chain.start(name)
   await chain.reaches('v2', 2)
   const ports = [await fivePorts(), await fivePorts(), await fivePorts()]
-  const manual = shellBlocksOf(page('docs/cometbft.md').text)
+  const manual = shellBlocksOf(page('docs/validator/cometbft.md').text)
     .map(({ text }) => text)
     .join('\n')
   const here: Readonly<Record<string, string>> = {

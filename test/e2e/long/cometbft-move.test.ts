@@ -1,5 +1,5 @@
 /**
- * A validator comes from a remote signer, and its hosts are looked after, by the commands of docs/remote-signers.md, signers-apart.md and
+ * A validator comes from a remote signer, and its hosts are looked after, by the commands of docs/validator/remote-signers.md, signers-apart.md and
  * validator-hosts.md. The old signer is a small one of the tests, which writes its sign state as Horcrux or tmkms does.
  */
 import { type ChildProcess, spawn } from 'node:child_process'

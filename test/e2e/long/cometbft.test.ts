@@ -57,9 +57,9 @@ async function missedDuring(change: () => Promise<unknown>): Promise<number> {
   return missed
 }
 
-/** Types a command of docs/cometbft.md, for this node. */
+/** Types a command of docs/validator/cometbft.md, for this node. */
 async function types(start: string, configFile: string, words: Readonly<Record<string, string>> = {}): Promise<void> {
-  const lines = shellBlocksOf(page('docs/cometbft.md').text).flatMap(({ text }) => text.trim().split('\n'))
+  const lines = shellBlocksOf(page('docs/validator/cometbft.md').text).flatMap(({ text }) => text.trim().split('\n'))
   const [program, ...line] = lines.find((each) => each.startsWith(start))!.split(' ')
   const typed = line.map((word) => ({ 'baton.toml': configFile, ...words })[word] ?? word)
   const { status, errors } = await batonWithin(COMMAND_MS_MAX, ...typed, '--yes')

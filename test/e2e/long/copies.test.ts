@@ -1,4 +1,4 @@
-/** docs/copies.md on real processes, with one member. */
+/** docs/storage/copies.md on real processes, with one member. */
 import { appendFileSync, cpSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** docs/cometbft.md on a chain of the Cosmos SDK, whose own modules judge the validator. */
+/** docs/validator/cometbft.md on a chain of the Cosmos SDK, whose own modules judge the validator. */
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** Drills on real processes, first as docs/drills.md prints them. */
+/** Drills on real processes, first as docs/operate/drills.md prints them. */
 import { existsSync, symlinkSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { processesWhere } from '../../../node-runtime/src/platform/program/process-of.ts'
@@ -14,7 +14,7 @@ const CRASH = "--yes --stop './power.sh off' --start './power.sh on'"
 const TIMEOUT = { timeout: 300_000 }
 
 /** The commands of the page, with less time on the standbys. */
-const printed = shellBlocksOf(page('docs/drills.md').text).flatMap(({ text }) =>
+const printed = shellBlocksOf(page('docs/operate/drills.md').text).flatMap(({ text }) =>
   text
     .replaceAll('\\\n', '')
     .replaceAll('--hold 10m', '--hold 3s')

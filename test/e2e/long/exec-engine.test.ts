@@ -1,4 +1,4 @@
-/** A Baton cluster is one member of an etcd cluster, with the commands of docs/engines/etcd.sh. */
+/** A Baton cluster is one member of an etcd cluster, with the commands of docs/start/etcd.sh. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'

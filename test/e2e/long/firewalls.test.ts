@@ -1,4 +1,4 @@
-/** Types the commands of `docs/firewalls.md` as printed. `sites.test.ts` has real firewalls, and `demo-cases.test.ts` a running network. */
+/** Types the commands of `docs/network/firewalls.md` as printed. `sites.test.ts` has real firewalls, and `demo-cases.test.ts` a running network. */
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { ManualReader } from '../../support/manual/reader.ts'
@@ -13,7 +13,7 @@ test('[RL7, RL8] the page makes a network with closed members, prints their rule
     join(import.meta.dirname, '../../..'),
   )
   await reader.done(`npm install -g ./${tarball.trim().split('\n').at(-1)}`)
-  await reader.follow('docs/firewalls.md', [
+  await reader.follow('docs/network/firewalls.md', [
     { command: 'baton network firewall', shows: /It only dials[\s\S]*out +c3 +relay2.example.org:7400 +a relay/ },
     { command: 'baton relay write', shows: /no secret/ },
   ])

@@ -1,5 +1,5 @@
 /**
- * Follows `docs/founding.md` and `docs/members.md` with a folder for each bank, each host and the party of the control plane. Only what the page calls public is copied.
+ * Follows `docs/network/founding.md` and `docs/network/members.md` with a folder for each bank, each host and the party of the control plane. Only what the page calls public is copied.
  * The owner of c2 is in SoftHSM, and c3 is its own arbiter.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
@@ -99,7 +99,7 @@ test('[FO1, FO2, FO3, MB61, MB64] three banks found a network, a fourth joins, a
   timeout: 900_000,
 }, async () => {
   const keysOf = (bank: Bank) => () => ({ ...PRESET, 'KEY-1': keys[`${bank}-n1`]!, 'KEY-2': keys[`${bank}-n2`]! })
-  await reader.follow('docs/founding.md', [
+  await reader.follow('docs/network/founding.md', [
     { command: 'baton key create', at: 'neutral', after: (output) => noteKey('authority', output) },
     { command: 'baton key create', after: otherHostsMakeKeys },
     { command: 'baton key create', at: 'c1' },
@@ -184,7 +184,7 @@ test('[MB61, MB63] an owner objects to a claim, and a lost key is replaced', { t
     expect([output.match(/is made/g)?.length, output.includes('does not count the signature')]).toEqual([2, true])
   }
   await change('wait', 'baton policy propose --owner-key-wait 1s', ['c1', 'c2', 'c4'])
-  await reader.follow('docs/members.md', [
+  await reader.follow('docs/network/members.md', [
     { command: 'baton member propose eject', at: 'c1', shows: /c4 is ejected/ },
     { command: 'baton key create', at: 'c4', after: (output) => noteKey('new', output) },
     {

@@ -14,7 +14,7 @@ import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { encodeOwnedAction, readOwnedAction } from '@baton/shared/core/chain/codec/owned-action'
 import { createParser } from 'eventsource-parser'
 import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import signing from '../../../docs/signing-vectors.json' with { type: 'json' }
+import signing from '../../../docs/formats/signing-vectors.json' with { type: 'json' }
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { balancerOf } from '../../support/connections/balancer.ts'

@@ -1,4 +1,4 @@
-/** docs/java.md as it stands: its commands, its example in an empty Maven project, and the Spring Boot sample. */
+/** docs/ledger/java.md as it stands: its commands, its example in an empty Maven project, and the Spring Boot sample. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import { MAVEN_MS, QUICK_JVM, ROOT, run } from '../../support/java/maven.ts'
 import { blocksOf, page } from '../../tidy/markdown.ts'
 import type { Json } from '../../unit/client/proving-node.ts'
 
-const { text } = page('docs/java.md')
+const { text } = page('docs/ledger/java.md')
 const [install, balance, spring] = blocksOf(text, 'sh') as [string, string, string]
 const folder = mkdtempSync(join(tmpdir(), 'baton-java-'))
 const [payer, payee] = [await generateKeyPair(), await generateKeyPair()]

@@ -10,7 +10,7 @@ import { formatAccount } from '@baton/shared/base/codec/account'
 import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import vectors from '../../../docs/signing-vectors.json' with { type: 'json' }
+import vectors from '../../../docs/formats/signing-vectors.json' with { type: 'json' }
 import { loadKey } from '../../../node-runtime/src/setup/identity/load-key.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { run } from '../../support/java/maven.ts'

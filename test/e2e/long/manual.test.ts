@@ -13,28 +13,28 @@ const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
 /** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft*`, `copies`, `drill`, `sample-project`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
 const ELSEWHERE = [
   'CONTRIBUTING.md',
-  'docs/accounts.md',
-  'docs/applications.md',
-  'docs/cometbft.md',
-  'docs/copies.md',
-  'docs/drills.md',
-  'docs/firewalls.md',
-  'docs/founding.md',
-  'docs/hsm.md',
-  'docs/install.md',
-  'docs/java.md',
-  'docs/members.md',
-  'docs/one-machine.md',
-  'docs/remote-signers.md',
-  'docs/restarts.md',
-  'docs/rolling-restart.md',
-  'docs/sealed-records.md',
-  'docs/shares.md',
-  'docs/sign-state.md',
-  'docs/signers-apart.md',
-  'docs/splits.md',
-  'docs/testing.md',
-  'docs/validator-hosts.md',
+  'docs/ledger/accounts.md',
+  'docs/ledger/applications.md',
+  'docs/ledger/java.md',
+  'docs/ledger/sealed-records.md',
+  'docs/ledger/testing.md',
+  'docs/network/firewalls.md',
+  'docs/network/founding.md',
+  'docs/network/install.md',
+  'docs/network/members.md',
+  'docs/operate/drills.md',
+  'docs/operate/restarts.md',
+  'docs/operate/rolling-restart.md',
+  'docs/operate/splits.md',
+  'docs/start/one-machine.md',
+  'docs/storage/copies.md',
+  'docs/validator/cometbft.md',
+  'docs/validator/hsm.md',
+  'docs/validator/remote-signers.md',
+  'docs/validator/shares.md',
+  'docs/validator/sign-state.md',
+  'docs/validator/signers-apart.md',
+  'docs/validator/validator-hosts.md',
 ]
 /** Of `baton explain`. */
 const CAN_FAIL_OVER = /^Yes: /m
@@ -56,7 +56,7 @@ afterAll(() => reader.stop())
 
 test('README.md and deployment.md make a network, control-plane.md runs its control plane', async () => {
   await reader.follow('README.md', [{ command: 'npm pack', at: ROOT, after: takeTarball }])
-  await reader.follow('docs/deployment.md', [
+  await reader.follow('docs/network/deployment.md', [
     { command: 'baton network init', shows: /4 clusters, 12 nodes/, after: () => prepare('trade') },
     {
       command: 'baton control-plane check',
@@ -69,7 +69,7 @@ test('README.md and deployment.md make a network, control-plane.md runs its cont
 async function followControlPlane(): Promise<void> {
   copyFileSync(at('trade/genesis.json'), at('genesis.json'))
   copyFileSync(at('trade/authority/authority.key.json'), at('authority.key.json'))
-  await reader.follow('docs/control-plane.md', [
+  await reader.follow('docs/network/control-plane.md', [
     {
       command: 'baton control-plane backup',
       before: controlPlaneAnswers,
@@ -82,7 +82,7 @@ async function followControlPlane(): Promise<void> {
 
 test('nodes.md installs a node, and rebuilds it', async () => {
   for (const node of RUNNING) startFrom('trade', node)
-  await reader.follow('docs/nodes.md', [
+  await reader.follow('docs/network/nodes.md', [
     { command: 'mkdir -p', at: 'trade/nodes' },
     { command: 'systemctl daemon-reload', at: 'hosts/c1-n1' },
     { command: 'baton status', until: /c1-n1 +x +master[\s\S]*c1-n1,c1-n2/ },
@@ -95,7 +95,7 @@ test('nodes.md installs a node, and rebuilds it', async () => {
 test('backup.md copies a running node, verifies the copy, and restores it', async () => {
   const words = () => ({ '/mnt/backups': at('backups') })
   const onHost = { at: 'hosts/c1-n2', words }
-  await reader.follow('docs/backup.md', [
+  await reader.follow('docs/storage/backup.md', [
     { ...onHost, command: 'sudo -u baton baton backup', shows: /has the data of c1-n2 at height/ },
     { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: backup [\s\S]*it is of c1-n2/ },
     {
@@ -115,7 +115,7 @@ test('backup.md copies a running node, verifies the copy, and restores it', asyn
 test('submitting.md shows what a table becomes, and submits it', async () => {
   await reader.done('baton key create --out client.json')
   writeFileSync(at('receivables.csv'), 'Invoice no.;Buyer;Amount\nAR-00123;Müller & Söhne;1.234,50\n')
-  await reader.follow('docs/submitting.md', [
+  await reader.follow('docs/ledger/submitting.md', [
     { command: 'baton submit', shows: /receivable\/AR-00123/ },
     { command: 'baton submit', shows: /1 executed/ },
   ])
@@ -124,7 +124,7 @@ test('submitting.md shows what a table becomes, and submits it', async () => {
 test('reading.md exports what the chain has', async () => {
   rmSync(at('receivables.csv'))
   const { height } = JSON.parse(await reader.done('baton block latest --json')) as { height: number }
-  await reader.follow('docs/reading.md', [
+  await reader.follow('docs/ledger/reading.md', [
     // The chain is young.
     { command: 'baton export transactions', words: () => ({ 1001: '1', 2000: String(height) }), shows: /AR-00123/ },
   ])
@@ -133,7 +133,7 @@ test('reading.md exports what the chain has', async () => {
 
 test('policies.md changes the policy of a cluster', async () => {
   copyFileSync(at('trade/owners/c1.key.pem'), at('c1.key.pem'))
-  await reader.follow('docs/policies.md', [
+  await reader.follow('docs/network/policies.md', [
     { command: 'baton policy show', shows: /c1 +0 +/ },
     { command: 'baton policy change', shows: /dry run: policy 1 of c1/ },
     { command: 'baton policy change', shows: /policy 1 of c1 is in force/ },
@@ -147,7 +147,7 @@ test('keys.md joins a node and replaces every kind of key', async () => {
   let publicKey = ''
   const words = () => ({ 'PUBLIC-KEY': publicKey })
   copyFileSync(at('trade/owners/c1.key.pem'), at('owner.json'))
-  await reader.follow('docs/keys.md', [
+  await reader.follow('docs/network/keys.md', [
     { command: 'baton token show', shows: /c1/ },
     { command: 'baton join', after: () => listenAlone(at('hosts/c1-n4/baton.toml')) },
     { command: 'baton node list', until: /c1-n4/ },
@@ -231,7 +231,7 @@ function controlPlaneAnswers(): Promise<string> {
 }
 
 test('operating.md looks at a cluster, and switches it', async () => {
-  await reader.follow('docs/operating.md', [
+  await reader.follow('docs/operate/operating.md', [
     { command: 'baton status', until: /c1 +c1-n2 +y +standby/ },
     {
       command: 'baton switchover c1 --to c1-n2',
@@ -248,12 +248,12 @@ test('operating.md looks at a cluster, and switches it', async () => {
 })
 
 test('moves.md clears a node', async () => {
-  await reader.follow('docs/moves.md', [{ command: 'baton clear', answer: 'c1' }])
+  await reader.follow('docs/operate/moves.md', [{ command: 'baton clear', answer: 'c1' }])
 })
 
 test('alerts.md checks the signature of a webhook', async () => {
   const body = '{"format":"baton-alert/1"}'
-  await reader.follow('docs/alerts.md', [
+  await reader.follow('docs/reference/alerts.md', [
     {
       command: 'openssl dgst',
       before: () => {
@@ -266,12 +266,14 @@ test('alerts.md checks the signature of a webhook', async () => {
 })
 
 test('console.md starts the console with the token of that operator', async () => {
-  await reader.follow('docs/console.md', [{ command: 'baton console', shows: /console of trade: http:\S+#key=/ }])
+  await reader.follow('docs/operate/console.md', [
+    { command: 'baton console', shows: /console of trade: http:\S+#key=/ },
+  ])
 })
 
 test('client.md: its program submits a transaction and reads the record', async () => {
-  await reader.follow('docs/client.md')
-  const [program] = blocksOf(page('docs/client.md').text, 'ts')
+  await reader.follow('docs/ledger/client.md')
+  const [program] = blocksOf(page('docs/ledger/client.md').text, 'ts')
   writeFileSync(at('program.mts'), `${program}\nconsole.log(height, receipt, value)\n`)
   const { status, output } = await reader.run('node program.mts')
   expect({ status, output }).toMatchObject({ status: 0, output: expect.stringContaining('ok: true') })
@@ -291,7 +293,7 @@ test('restore.md makes a frozen registry grant again', async () => {
   }
   await reader.shown('baton explain c1', CAN_FAIL_OVER)
   await reader.done('baton restore freeze c1 --yes')
-  await reader.follow('docs/restore.md', [
+  await reader.follow('docs/operate/restore.md', [
     { command: 'baton restore accept-incomplete', answer: 'c1', before: endStandby },
     {
       command: 'baton restore freeze',
@@ -311,11 +313,11 @@ test('restore.md makes a frozen registry grant again', async () => {
 })
 
 test('upgrades.md renews the control plane and restarts a node', async () => {
-  await reader.follow('docs/upgrades.md', [{ command: 'systemctl restart', at: 'hosts/c1-n1' }])
+  await reader.follow('docs/upgrade/upgrades.md', [{ command: 'systemctl restart', at: 'hosts/c1-n1' }])
 })
 
 test('security.md makes a token for the API, which a node then asks for', async () => {
-  await reader.follow('docs/security.md')
+  await reader.follow('docs/reference/security.md')
   const config = at('hosts/c1-n1/baton.toml')
   writeFileSync(config, readFileSync(config, 'utf8').replace('[api]', `[api]\ntokens = "${at('api.tokens')}"`))
   await reader.restart('c1-n1')
@@ -324,7 +326,7 @@ test('security.md makes a token for the API, which a node then asks for', async 
 })
 
 test('kubernetes.md writes the manifests of a member', async () => {
-  await reader.follow('docs/kubernetes.md')
+  await reader.follow('docs/network/kubernetes.md')
 })
 
 test('own-arbiter.md replaces the host of an arbiter node', async () => {
@@ -333,7 +335,7 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
   for (const file of ['ann.token', 'next.jws']) rmSync(at(file))
   let publicKey = ''
   const words = () => ({ 'PUBLIC-KEY': publicKey })
-  await reader.follow('docs/own-arbiter.md', [
+  await reader.follow('docs/network/own-arbiter.md', [
     {
       command: 'baton network init',
       after: async () => {
@@ -379,7 +381,7 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
 
 test('every other page shows no command', () => {
   const pages = MANUAL.filter(({ path, text }) => !reader.read.has(path) && shellBlocksOf(text).length > 0)
-  expect(pages.map(({ path }) => path)).toEqual(ELSEWHERE)
+  expect(pages.map(({ path }) => path).sort()).toEqual(ELSEWHERE)
 })
 
 /** Copies the folder of a node to its host, and starts it there. */

@@ -1,4 +1,4 @@
-/** Runs `docs/one-machine.md` and `docs/first-program.md` as a reader does: every command as printed, in order, in two terminals. */
+/** Runs `docs/start/one-machine.md` and `docs/ledger/first-program.md` as a reader does: every command as printed, in order, in two terminals. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { blocksOf, codeSpansOf, page, sectionOf } from '../../tidy/markdown.ts'
 import { printedUntil } from '../demo-process.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-const PAGE = readFileSync(join(ROOT, 'docs/one-machine.md'), 'utf8')
+const PAGE = readFileSync(join(ROOT, 'docs/start/one-machine.md'), 'utf8')
 
 let folder: string
 let environment: NodeJS.ProcessEnv
@@ -29,7 +29,7 @@ test('the quickstart begins with a healthy network, and its commands and the fir
   await follow('Start a network', 8)
   expect(bash('baton status').stdout).toSatisfy(isHealthy)
   await follow('Write and read', 8)
-  const { text } = page('docs/first-program.md')
+  const { text } = page('docs/ledger/first-program.md')
   const library = JSON.stringify(join(ROOT, 'node-runtime/src/client/index.ts'))
   writeFileSync(join(folder, 'pay.mts'), blocksOf(text, 'ts')[0]!.replace("'@baton/node/client'", library))
   expect(bash(`"${process.execPath}" pay.mts`)).toMatchObject({ stderr: '', stdout: blocksOf(text, 'text')[0] })
@@ -48,25 +48,26 @@ test('a network whose member wants no standby becomes ready too', async () => {
 
 test('the quickstart runs on other ports with the options of the reference', async () => {
   const init = /^baton network init .*/m.exec(PAGE)![0].replace('data/trade', 'moved')
-  const options = fromReference(/^--base-port .* --authority-url/)
+  const options = fromDetails(/^--base-port .* --authority-url/)
   expect(bash(`${init} ${options}`).status).toBe(0)
   await runUntilReady('baton network run moved')
-  expect(bash(`${fromReference(/^export BATON_URL/)}; baton status`).stdout).toSatisfy(isHealthy)
+  expect(bash(`${fromDetails(/^export BATON_URL/)}; baton status`).stdout).toSatisfy(isHealthy)
   expect(bash(`baton control-plane check ${options.split(' ').at(-1)} --genesis moved/genesis.json`).status).toBe(0)
   expect(standing(), 'nodes on the usual ports').toBe(0)
 })
 
 test('the network without a control plane runs on other ports with the option of the reference', async () => {
   const [init] = /^baton network init .*/m.exec(sectionOf(PAGE, 'Without a control plane'))!
-  expect(bash(`${init.replace('data/alone', 'moved-alone')} ${fromReference(/^--base-port \d+$/)}`).status).toBe(0)
+  expect(bash(`${init.replace('data/alone', 'moved-alone')} ${fromDetails(/^--base-port \d+$/)}`).status).toBe(0)
   await runUntilReady('baton network run moved-alone')
-  expect(bash(`${fromReference(/^export BATON_URL/)}; baton status`).stdout).toSatisfy(isHealthy)
+  expect(bash(`${fromDetails(/^export BATON_URL/)}; baton status`).stdout).toSatisfy(isHealthy)
   expect(standing(), 'nodes on the usual ports').toBe(0)
 })
 
 test('a control plane with the trial certificate is accepted only with NODE_EXTRA_CA_CERTS', async () => {
-  const url = fromReference(/^https:\/\/127\.0\.0\.1/)
-  expect(bash(fromReference(/^openssl req/)).status).toBe(0)
+  const founding = page('docs/network/founding.md').text
+  const url = fromDetails(/^https:\/\/127\.0\.0\.1/, founding)
+  expect(bash(fromDetails(/^openssl req/, founding)).status).toBe(0)
   expect(bash(`baton network init --network tls --out tls --authority-url ${url}`).status).toBe(0)
   start(`baton control-plane run tls/control-plane --authority-key tls/authority/authority.key.json \
     --listen ${new URL(url).host} --certificate tls.pem --certificate-key tls.key`)
@@ -79,9 +80,9 @@ test('a control plane with the trial certificate is accepted only with NODE_EXTR
   expect(stdout).toMatch(/self.signed certificate.*NODE_EXTRA_CA_CERTS/s)
 })
 
-/** The first inline code of `docs/network-reference.md` that matches. */
-function fromReference(pattern: RegExp): string {
-  const code = codeSpansOf(page('docs/network-reference.md').text).find((span) => pattern.test(span))
+/** The first inline code of the details of a page that matches. */
+function fromDetails(pattern: RegExp, text = PAGE): string {
+  const code = codeSpansOf(sectionOf(text, 'Details')).find((span) => pattern.test(span))
   expect(code, pattern.source).toBeDefined()
   return code!
 }

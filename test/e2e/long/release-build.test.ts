@@ -71,7 +71,11 @@ test('[PKG5] one command builds every form for both processors, and the manual c
   // The field of an ELF file that names the processor.
   expect(native.map((file) => readFileSync(file).readUInt16LE(18))).toEqual([0xb7, 0xb7, 0xb7, 0xb7, 0xb7])
 
-  const typed = ['bash', '-ec', shellBlocksOf(sectionOf(page('docs/install.md').text, 'Check the files'))[0]!.text]
+  const typed = [
+    'bash',
+    '-ec',
+    shellBlocksOf(sectionOf(page('docs/network/install.md').text, 'Check the files'))[0]!.text,
+  ]
   writeFileSync(join(first, 'signers'), `release ${readFileSync(`${key}.pub`, 'utf8')}`)
   expect(done(typed, { cwd: first }).match(/^\S+(?=: OK$)/gm)).toEqual(files)
   const sums = readFileSync(join(first, 'SHA256SUMS'), 'utf8')
@@ -98,7 +102,7 @@ test('[PKG5] each SBOM has a hash of every component that is no part of another,
 test('[PKG5] the manual installs the Java library of a release, and its example compiles and starts with that jar', {
   timeout: BUILD_MS_MAX,
 }, () => {
-  const { text } = page('docs/java.md')
+  const { text } = page('docs/ledger/java.md')
   done(['bash', '-ec', shellBlocksOf(sectionOf(text, 'From a release'))[0]!.text], { cwd: first })
   const stem = `baton-client-${VERSION}`
   const installed = join(homedir(), '.m2/repository/baton/baton-client', VERSION)

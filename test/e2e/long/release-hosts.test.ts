@@ -1,5 +1,5 @@
 /**
- * Installs the files of a release by docs/install.md, on hosts that have no network, under umask 027. It needs root. BATON_RELEASE names the folder
+ * Installs the files of a release by docs/network/install.md, on hosts that have no network, under umask 027. It needs root. BATON_RELEASE names the folder
  * of a release that is built already.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -27,7 +27,7 @@ import { Machine } from '../../support/release/machine.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const [RUN_NODE, RUN_CONTROL_PLANE, , REMOVE, FROM_NPM, FROM_ARCHIVE, TO_OPT] = shellBlocksOf(
-  page('docs/install.md').text,
+  page('docs/network/install.md').text,
 ).map(({ text }) => text.trim()) as [string, string, string, string, string, string, string]
 const INIT =
   'network init --network trade --out trade --layout custom --clusters c1 --sites x --nodes-per-cluster 1 --preset metro --authority-url http://127.0.0.1:8787'
@@ -154,7 +154,7 @@ test('[PKG6] the archive runs a node as any user, and the npm package installs a
   )
   host.done('rm /usr/local/bin/baton')
 
-  const typed = shellBlocksOf(page('docs/nodes.md').text)[0]!.text.split('\n').slice(0, 2).join('\n')
+  const typed = shellBlocksOf(page('docs/network/nodes.md').text)[0]!.text.split('\n').slice(0, 2).join('\n')
   host.done(`mv node /usr/local/bin/ && ln -s /srv/work/npm/bin/npm-cli.js /usr/local/bin/npm
     timeout 20 bash -e <<'END'\n${typed}\nEND`)
   expect(host.done('setpriv --reuid=nobody baton config check c1-n1/baton.toml')).toContain(

@@ -45,7 +45,7 @@ test.each(UPGRADED)(
       }
     }
 
-    // What docs/upgrades.md tells the versions apart by.
+    // What docs/upgrade/upgrades.md tells the versions apart by.
     const isFirst = release.version === '0.1.0'
     const status = await network.status('c1-n1')
     expect([status?.version, status?.rules === undefined]).toEqual([release.reports, isFirst])

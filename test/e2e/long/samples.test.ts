@@ -86,7 +86,7 @@ test('receivables.md: an invoice is sold against payment, and only once', async 
 })
 
 test('[SE4] sealed-records.md: no file of any member has a sealed text of the pages', async () => {
-  await reader.follow('docs/sealed-records.md')
+  await reader.follow('docs/ledger/sealed-records.md')
   const files = readdirSync(at('data/trade'), { recursive: true, withFileTypes: true }).filter((one) => one.isFile())
   const having = (text: string) =>
     files.map(({ parentPath, name }) => join(parentPath, name)).filter((file) => isIn(readFileSync(file), text))
@@ -120,12 +120,13 @@ test('languages.md: Java pays, and Python finds that payment', async () => {
 })
 
 test('accounts.md: a stolen key is frozen, and its client goes on with a new key', async () => {
-  await reader.follow('docs/accounts.md')
+  await reader.follow('docs/ledger/accounts.md')
 })
 
 test('every page was followed', () => {
   const pages = DOCUMENTS.map(({ path }) => path).filter(
-    (path) => path.startsWith('docs/samples/') || ['docs/accounts.md', 'docs/sealed-records.md'].includes(path),
+    (path) =>
+      path.startsWith('docs/samples/') || ['docs/ledger/accounts.md', 'docs/ledger/sealed-records.md'].includes(path),
   )
   expect([...reader.read].sort()).toEqual(pages.sort())
 })

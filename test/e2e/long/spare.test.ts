@@ -44,7 +44,7 @@ test('[RG13] the address moves to a spare while the first control plane hangs, b
   }
   await network.killAuthority()
   const [first, spare] = [await controlPlane('authority/state'), await controlPlane('spare')]
-  const settings = blocksOf(page('docs/control-plane.md').text, 'text')
+  const settings = blocksOf(page('docs/network/control-plane.md').text, 'text')
     .find((block) => block.includes('listen baton'))!
     .replace(/(?<=bind )\S+/, new URL(authorityUrl).host)
     .replace(/(?<=server first )\S+/, first.address)

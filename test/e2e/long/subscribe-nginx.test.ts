@@ -1,4 +1,4 @@
-/** The stream of blocks of a real node through two real nginx in a row, with the lines of docs/api.md. */
+/** The stream of blocks of a real node through two real nginx in a row, with the lines of docs/reference/api.md. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { toolEnvironment } from '../../checks/tools.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 
-const manual = readFileSync(join(import.meta.dirname, '../../../docs/api.md'), 'utf8')
+const manual = readFileSync(join(import.meta.dirname, '../../../docs/reference/api.md'), 'utf8')
 const [UNBUFFERED = '', HANDS_ON = ''] = [...manual.matchAll(/```nginx\n(.*?)```/gs)].map(([, lines]) => lines)
 let network: E2eNetwork
 

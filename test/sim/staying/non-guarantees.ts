@@ -1,4 +1,4 @@
-/** The placements that Baton does not promise to find. docs/splits.md names them, and each campaign counts them. */
+/** The placements that Baton does not promise to find. docs/operate/splits.md names them, and each campaign counts them. */
 import type { Shortfall } from './judge.ts'
 import { afterOneSwitch, type Choices, findPlacement, findVoter, type TrueWorld, withoutSwitch } from './oracle.ts'
 

@@ -7,7 +7,7 @@ import { freePorts } from '../../../node-runtime/src/trial/local-network/free-po
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { Member } from './member.ts'
 
-const SCRIPT = join(import.meta.dirname, '../../../docs/engines/etcd.sh')
+const SCRIPT = join(import.meta.dirname, '../../../docs/start/etcd.sh')
 const ACTS = ['fence', 'promote', 'demote', 'probe'] as const
 const OTHERS = ['m2', 'm3'] as const
 const BOUND_MS = 60_000
@@ -17,7 +17,7 @@ interface Addresses {
   readonly client: string
 }
 
-/** One member of three, with the commands of docs/engines/etcd.sh. */
+/** One member of three, with the commands of docs/start/etcd.sh. */
 export class EtcdMember implements Member {
   readonly #addresses = new Map<string, Addresses>()
   readonly #others: ChildProcess[] = []

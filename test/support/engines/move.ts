@@ -55,7 +55,7 @@ afterEach(async ({ task }) => {
 
 /** Types the command of a page that begins so, with the words of this test in place of those of the example. */
 export function types(path: string, start: string, words: Readonly<Record<string, string>>, ...more: string[]) {
-  const lines = shellBlocksOf(page(`docs/${path}.md`).text).flatMap(({ text }) =>
+  const lines = shellBlocksOf(page(`docs/validator/${path}.md`).text).flatMap(({ text }) =>
     text.replaceAll('\\\n', '').split('\n'),
   )
   const line = lines.map((each) => each.trim()).find((each) => each.startsWith(`baton ${start}`))!

@@ -1,4 +1,4 @@
-/** Four validators of the Cosmos SDK with blocks of 1 s. `c1` moves under Baton by the commands of docs/cometbft.md, and those that they print. */
+/** Four validators of the Cosmos SDK with blocks of 1 s. `c1` moves under Baton by the commands of docs/validator/cometbft.md, and those that they print. */
 import { execFile } from 'node:child_process'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,7 +29,7 @@ export class SdkChain {
   readonly #program = join(this.#folder, 'gaiad')
   readonly #watchdog = new Watchdog()
   readonly #ports: number[] = []
-  #commands = page('docs/cometbft.md').text
+  #commands = page('docs/validator/cometbft.md').text
 
   /** Starts the validators. The home `twin` has the key of `c1`, and is not started. */
   async found(): Promise<void> {

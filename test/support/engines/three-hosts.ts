@@ -58,7 +58,7 @@ export async function threeHosts(
   }
 }
 
-/** By the steps of docs/shares.md. Resolves when no node has anything older. */
+/** By the steps of docs/validator/shares.md. Resolves when no node has anything older. */
 export async function giveShares({ files: { nodes, folder } }: E2eNetwork, keyFile: string): Promise<void> {
   const run = async (...words: string[]) => {
     const { status, output, errors } = await baton('cometbft', ...words, '--json')

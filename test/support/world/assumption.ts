@@ -1,5 +1,5 @@
 /**
- * What Baton assumes about disks that are put back, emptied or damaged (docs/restarts.md): the recorded sync set, each requested one, and
+ * What Baton assumes about disks that are put back, emptied or damaged (docs/operate/restarts.md): the recorded sync set, each requested one, and
  * during a recovery its mark, keep one disk with all held entries. This is the only limit that the simulator puts on the loss of a disk.
  */
 

@@ -22,7 +22,7 @@ function cellsOf(text: string, separator: string): string[] {
   return cells
 }
 
-/** As docs/ledger-reference.md describes. */
+/** As docs/ledger/reading.md describes. */
 const exact = (cell: string) => cell.replace(/(?<=^|[;|\t\r\n])'/g, '')
 
 const TEXTS = [

@@ -314,7 +314,7 @@ c1-n2: its disk is slow
       /^Masters have different results of the last block: c1-n1 ≠ c2-n1\. \(block 9\)\nTHE CHAIN HAS STALLED/,
     )
     // A cluster of one node cannot be rebuilt, and waiting does not help.
-    expect(stdout).toContain('To do: See docs/applications.md#if-results-differ.')
+    expect(stdout).toContain('To do: See docs/ledger/applications.md#if-results-differ.')
   })
 
   it('shows one view after the other with --watch, until it is interrupted', async () => {

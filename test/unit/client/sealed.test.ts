@@ -9,7 +9,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { generalDecrypt } from 'jose'
 import { expect, test } from 'vitest'
-import vectors from '../../../docs/sealed-vectors.json' with { type: 'json' }
+import vectors from '../../../docs/formats/sealed-vectors.json' with { type: 'json' }
 import * as baton from '../../../node-runtime/src/client/index.ts'
 import { withReference } from '../../../node-runtime/src/client/references.ts'
 import { envelopeIn, freshSalt, open, seal, sealedBytes } from '../../../node-runtime/src/client/sealed/envelope.ts'

@@ -135,7 +135,7 @@ test('[DG2] the alert of a newer program is shown too', () => {
     chain: 'moves',
     cause: 'node-unhealthy',
     subject: 'c2-n2',
-    text: 'c2-n2 reports a problem. (constructor: new)\nThe chain moves.\nTo do: See docs/alerts.md.',
+    text: 'c2-n2 reports a problem. (constructor: new)\nThe chain moves.\nTo do: See docs/reference/alerts.md.',
   })
 })
 
@@ -240,13 +240,13 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'a node whose process runs is not down, and is not started',
     { 'c1-n3': { up: false, silence: 'starts', blockers: [] } },
     {},
-    /^c1-n3 is unreachable.*To do: See docs.host.md#logs\.\n.*Restart c1-n3/s,
+    /^c1-n3 is unreachable.*To do: See docs.operate.host.md#logs\.\n.*Restart c1-n3/s,
   ],
   [
     'a person decides whether an eviction ends',
     { 'c1-n3': { obstacles: ['barred'], bar: { evicted: true, verified: null, why: 'bad disk' } } },
     {},
-    /To do: See docs.operating.md#evict-a-node.*baton clear c1-n3/s,
+    /To do: See docs.operate.operating.md#evict-a-node.*baton clear c1-n3/s,
   ],
   [
     'nobody waits for a revoked master and standby',
@@ -298,7 +298,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'a node whose host shows no cause may hang early in its start',
     { 'c1-n3': { up: false, silence: 'refused', blockers: [] } },
     {},
-    /To do: Start c1-n3.\n {2}If that does not help: Restart c1-n3.* See docs.host.md#logs/,
+    /To do: Start c1-n3.\n {2}If that does not help: Restart c1-n3.* See docs.operate.host.md#logs/,
   ],
   [
     'the host of a master is not blamed when its successors are evicted',
@@ -307,7 +307,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c1: { orders: [{ why: 'old host' }] },
     },
     {},
-    /^The master of c1 must be replaced.*To do: See docs.operating.md#evict-a-node.*baton clear c1-n2/s,
+    /^The master of c1 must be replaced.*To do: See docs.operate.operating.md#evict-a-node.*baton clear c1-n2/s,
   ],
   [
     'a control plane that others reach is not blamed',
@@ -325,13 +325,13 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'the only node of a cluster is not told to rebuild, which would destroy its log',
     { c1: { nodes: [{ ...NODES[0], ...alerts('differs-from-network') }] } },
     {},
-    /To do: See docs.nodes.md#rebuild-a-node/,
+    /To do: See docs.network.nodes.md#rebuild-a-node/,
   ],
   [
     'two nodes that both must have the log are given a third, and no time to wait',
     { c1: { policy: { ...POLICY, durability: 'required' }, nodes: NODES.slice(0, 2) } },
     {},
-    /needs a standby too.*To do: See docs.keys.md#join-a-new-node/s,
+    /needs a standby too.*To do: See docs.network.keys.md#join-a-new-node/s,
   ],
   [
     'a master that needs a standby, and has only retired ones, is given a new node',
@@ -340,7 +340,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c1: { policy: { ...POLICY, durability: 'required' } },
     },
     {},
-    /To do: See docs.keys.md#join-a-new-node/,
+    /To do: See docs.network.keys.md#join-a-new-node/,
   ],
   [
     'a member whose nodes all have a wrong chain rebuilds a follower first, and is not sent to check its host',
@@ -358,19 +358,19 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c4: { orders: [{ why: '3 × result-mismatch' }] },
     },
     {},
-    /To do: Wait.*See docs.applications.md#if-results-differ/s,
+    /To do: Wait.*See docs.ledger.applications.md#if-results-differ/s,
   ],
   [
     'a barred node that differs again is cleared only by a person',
     { 'c1-n3': { ...alerts('differs-from-network'), isRebuilt: true, obstacles: ['barred'] } },
     {},
-    /To do: See docs.applications.md#if-results-differ.*baton clear c1-n3/s,
+    /To do: See docs.ledger.applications.md#if-results-differ.*baton clear c1-n3/s,
   ],
   [
     'a cluster that lacks a node is also told of its silent node that is evicted',
     { c1: { nodes: [NODES[0], { ...NODES[1], role: 'ordinary', up: false, bar: { evicted: true } }] } },
     {},
-    /To do: See docs.keys.md#join-a-new-node.*Start c1-n2. Fix the network of c1-n2/s,
+    /To do: See docs.network.keys.md#join-a-new-node.*Start c1-n2. Fix the network of c1-n2/s,
   ],
   [
     'nor is the last node of a cluster whose others are retired',
@@ -379,13 +379,13 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       'c1-n1': alerts('differs-from-network'),
     },
     {},
-    /To do: See docs.nodes.md#rebuild-a-node/,
+    /To do: See docs.network.nodes.md#rebuild-a-node/,
   ],
   [
     'giving up old blocks is a choice for a person, and no correction',
     { 'c1-n3': alerts('last-copy') },
     {},
-    /To do: See docs.alerts.md(?!.*Correct)/s,
+    /To do: See docs.reference.alerts.md(?!.*Correct)/s,
   ],
 ])('[DG4] %s', (_, changes, rest, expected) => {
   expect(diagnosisLines(diagnose(overviewOf(changes, rest))).join('\n')).toMatch(expected)
@@ -453,7 +453,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'the end of an eviction',
     nodesWith(({ node }) => /c1-n[23]/.test(node), { isRebuilt: true, bar: { evicted: true, verified: null } }),
     {},
-    /To do: See docs.operating.md#evict-a-node.*baton clear c1-n2/s,
+    /To do: See docs.operate.operating.md#evict-a-node.*baton clear c1-n2/s,
   ],
 ])('[DG4] the rebuild of a master, for results that differ, first needs %s', (_, changes, rest, advice) => {
   const rebuilt = nodesWith(({ node }) => /c1-n[23]/.test(node), { isRebuilt: true })
@@ -589,8 +589,8 @@ test('[DG4, MJ1] a revoked arbiter node is replaced, and not started', () => {
 })
 
 test.each([
-  ['no-majority', 'key-replaced', 'docs/own-arbiter.md#replace-a-host-or-its-key'],
-  ['authority-down', 'refused', 'docs/alerts.md'],
+  ['no-majority', 'key-replaced', 'docs/network/own-arbiter.md#replace-a-host-or-its-key'],
+  ['authority-down', 'refused', 'docs/reference/alerts.md'],
 ])('[DG4] %s with the cause %s is neither awaited nor blamed on the network', (code, cause, what) => {
   const [first] = diagnose(overviewOf({ 'c1-n3': { health: [{ code, why: '', cause }] } })).problems
   expect(first!.plan.steps).toEqual([{ kind: 'act', act: 'decide', on: ['c1-n3'], what }])
@@ -651,7 +651,7 @@ test.each([{}, { 'c1-n1': { up: false } }])(
 
 test('[DG4] nobody is told to wait for a standby that the policy rules out', () => {
   const text = textOf({ c1: { policy: { ...POLICY, syncReplicas: 0 } }, 'c1-n2': { role: 'ordinary' } })
-  expect(text).toMatch(/asks for no standby.*To do: See docs.policies.md/s)
+  expect(text).toMatch(/asks for no standby.*To do: See docs.network.policies.md/s)
 })
 
 test('[DG4] a key that is in use twice comes before a lost spare node', () => {

@@ -68,7 +68,7 @@ test('miniflare is pinned to a stable version', () => {
 })
 
 test('[CP6] the command and the manual name the newest glibc of which the program workerd has a symbol', () => {
-  expect(page('docs/control-plane.md').text).toContain(`glibc ${GLIBC_MIN} or later`)
+  expect(page('docs/network/control-plane.md').text).toContain(`glibc ${GLIBC_MIN} or later`)
   if (process.platform !== 'linux') return
   const program = readFileSync(createRequire(import.meta.url)('workerd').default)
   const minors: number[] = []

@@ -31,7 +31,8 @@ export function openApiDocument(): object {
     info: {
       title: 'Baton node',
       version: VERSION,
-      description: 'The HTTP API of a node. docs/signing.md of the manual says how to make the bytes of a transaction.',
+      description:
+        'The HTTP API of a node. docs/formats/signing.md of the manual says how to make the bytes of a transaction.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     paths,

@@ -41,7 +41,7 @@ export async function accountMove(text: string, options: Options['account']['mov
     }
     if (counts.stays > 0) {
       throw new BatonError('TRANSACTION_REJECTED', `${counts.stays} of ${holdings.length} cannot move`, {
-        remedy: 'see docs/accounts.md, "Where nobody is named"',
+        remedy: 'see docs/ledger/accounts.md, "Where nobody is named"',
       })
     }
   })

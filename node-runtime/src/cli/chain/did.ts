@@ -218,7 +218,7 @@ function readClaims(file: string): did.Claims {
     })
   } catch (error) {
     throw new BatonError('BAD_REQUEST', `${file} cannot be read as JSON: ${messageOf(error)}`, {
-      remedy: 'see docs/identities.md, "Verifiable credentials"',
+      remedy: 'see docs/ledger/identities.md, "Verifiable credentials"',
     })
   }
 }

@@ -80,6 +80,7 @@ function controlPlaneOf(
   if (clusters.length === 1 && clusters[0]!.arbiter === 'majority') return null
   if (isLoopback(host)) return 'http://127.0.0.1:8787'
   throw new BatonError('BAD_REQUEST', 'nodes on other hosts need the address of their control plane', {
-    remedy: 'give --authority-url. Only a single cluster that is its own arbiter needs none: see docs/own-arbiter.md',
+    remedy:
+      'give --authority-url. Only a single cluster that is its own arbiter needs none: see docs/network/own-arbiter.md',
   })
 }

@@ -39,7 +39,7 @@ export async function withNodes<Done>(
         'PROTOCOL_VERSION',
         `${status.node} is older than 0.3.0, and knows only the members of genesis`,
         {
-          remedy: 'upgrade it first (docs/upgrades.md)',
+          remedy: 'upgrade it first (docs/upgrade/upgrades.md)',
         },
       )
     }

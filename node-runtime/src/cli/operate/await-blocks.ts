@@ -31,7 +31,7 @@ export function requireConsent(
     `the blocks ${describeSpans([stake.heights])} are at stake, so ${cluster} does not vote yet`,
     {
       why: places,
-      remedy: `fix that, restart that node, and repeat the command: docs/copies.md. To give them up, add --give-up ${heightsWord([stake.heights])}`,
+      remedy: `fix that, restart that node, and repeat the command: docs/storage/copies.md. To give them up, add --give-up ${heightsWord([stake.heights])}`,
     },
   )
 }

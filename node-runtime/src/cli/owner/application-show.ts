@@ -52,7 +52,7 @@ export async function applicationShow({ url, json = false }: Options['applicatio
 function applicationOf({ node, application }: NodeStatus): ApplicationStatus {
   if (application !== undefined) return application
   throw new BatonError('PROTOCOL_VERSION', `${node} is older than 0.4.0, and knows no agreed modules`, {
-    remedy: 'upgrade it first (docs/upgrades.md)',
+    remedy: 'upgrade it first (docs/upgrade/upgrades.md)',
   })
 }
 

@@ -33,7 +33,7 @@ export async function endClaim(
     const claim = memberIn(asked.answer.set, cluster)?.claim ?? null
     if (claim === null) {
       throw new BatonError('BAD_REQUEST', `no claim is in force that the owner key of ${cluster} is lost`, {
-        remedy: `${HOW_IT_ENDED}. If the new key has taken over, certify the nodes in time: see docs/members.md`,
+        remedy: `${HOW_IT_ENDED}. If the new key has taken over, certify the nodes in time: see docs/network/members.md`,
       })
     }
     check(asked, claim, key.publicKey)

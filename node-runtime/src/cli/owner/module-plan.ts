@@ -50,7 +50,7 @@ export function howToCancel(agreed: readonly AgreedModule[], from: number): stri
   const before = moduleBefore(agreed, from)
   const file =
     before === undefined
-      ? 'a module that does what the present application does (docs/applications.md)'
+      ? 'a module that does what the present application does (docs/ledger/applications.md)'
       : `the module ${before}`
   return `to cancel it, the members vote for ${file} with --at ${from}. To postpone it, they cancel it first, and then vote for the later height`
 }

@@ -39,7 +39,7 @@ export async function keyForInit(old: Home, options: Options['cometbft']['init']
   if (shares === true && hosts.length < HOLDERS_LEAST)
     throw refuse(`shares need ${HOLDERS_LEAST} hosts`, 'name a third host')
   const parsed = hsm === undefined ? null : isKeyUri(hsm) ? parseKeyUri(hsm) : 'must begin with pkcs11:'
-  if (typeof parsed === 'string') throw refuse(`--hsm ${parsed}`, 'see docs/hsm.md')
+  if (typeof parsed === 'string') throw refuse(`--hsm ${parsed}`, 'see docs/validator/hsm.md')
   const publicKey = file === undefined ? await publicKeyOf(old) : publicKeyIn(file)
   const address = addressOf(publicKey)
   return {

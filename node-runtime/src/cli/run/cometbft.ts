@@ -299,7 +299,7 @@ export function withEngine(
   const { engine } = loaded.value
   if (!isCometbft(engine)) {
     throw new BatonError('CONFIG_INVALID', `${file} has no table [engine] with kind = "cometbft"`, {
-      remedy: 'add it: see docs/cometbft.md',
+      remedy: 'add it: see docs/validator/cometbft.md',
     })
   }
   return { ...loaded.value, engine }

@@ -63,7 +63,7 @@ function refusal(
   ].join(', and ')
   const keep =
     left === 'fork'
-      ? 'the chain has forked, so read docs/copies.md#a-fork first'
+      ? 'the chain has forked, so read docs/storage/copies.md#a-fork first'
       : 'start this node and its peers, let them catch up, and repeat the command. For old blocks that the peers have dropped, run baton archive, and name that folder as history.from'
   const list = blocks.length > 0 ? ` To list their transactions: ${listing}.` : ''
   return new BatonError('BAD_REQUEST', `${node} may have ${what}: nothing was changed`, {

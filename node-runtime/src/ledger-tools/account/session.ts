@@ -24,9 +24,9 @@ const RETRY_MS = 10_000
 const REMEDIES: Readonly<Record<string, string>> = {
   NOT_AUTHORIZED: 'give --key with an agent of the guardian, which `baton account show` names',
   NOT_GUARDIAN:
-    'see docs/accounts.md, "The guardian". A successor must be a key that was never used, or has the same guardian',
+    'see docs/ledger/accounts.md, "The guardian". A successor must be a key that was never used, or has the same guardian',
   NOT_ADMITTED: 'the guardian must first admit the key, with the action admit',
-  OWNER_KEY: 'see docs/keys.md, "Replace an owner\'s key"',
+  OWNER_KEY: 'see docs/network/keys.md, "Replace an owner\'s key"',
 }
 
 /** @throws BatonError BAD_REQUEST before version 3 of the ledger rules; UNREACHABLE */

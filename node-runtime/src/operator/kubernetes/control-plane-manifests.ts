@@ -32,7 +32,7 @@ export function controlPlaneManifests(source: ControlPlaneSource, placement: Pla
       'BAD_REQUEST',
       `the control plane has its registries in ${data}, and its pod would start without them`,
       {
-        remedy: `stop it, copy that folder into the volume of the claim data-${name}-0, and move it out of ${folder}: see docs/kubernetes.md`,
+        remedy: `stop it, copy that folder into the volume of the claim data-${name}-0, and move it out of ${folder}: see docs/network/kubernetes.md`,
       },
     )
   }

@@ -71,7 +71,7 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
       `${node} signs with a share in ${sharesFolder(dataFolder)}, which its pod would not get`,
       {
         remedy:
-          'write the manifests from folders without shares, and add each share in its pod: see docs/kubernetes.md',
+          'write the manifests from folders without shares, and add each share in its pod: see docs/network/kubernetes.md',
       },
     )
   }
@@ -155,7 +155,7 @@ function moduleFiles(config: NodeConfig, roomBytes: number) {
       files[pathOfModule(hash)] = Buffer.from(bytes)
     else
       warnings.push(
-        `the module ${hash} does not fit into the ConfigMap of ${node}: install it in the running pod (docs/applications.md)`,
+        `the module ${hash} does not fit into the ConfigMap of ${node}: install it in the running pod (docs/ledger/applications.md)`,
       )
   }
   return { files, warnings }
@@ -171,7 +171,7 @@ function programWarnings(node: string, engine: TomlTable): readonly string[] {
     basename(program) === 'env' &&
       `${node} starts its daemon through env with an option: add env to the image, or give it only variables`,
     basename(program) === 'cosmovisor' &&
-      `${node} runs Cosmovisor: put its programs into the image, in ${COSMOVISOR_SEED} (docs/kubernetes.md)`,
+      `${node} runs Cosmovisor: put its programs into the image, in ${COSMOVISOR_SEED} (docs/network/kubernetes.md)`,
   ].filter((warning) => warning !== false)
 }
 

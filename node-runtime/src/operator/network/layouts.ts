@@ -1,4 +1,4 @@
-/** The layouts of `docs/deployment.md`: which node is at which site, so that the loss of a site stalls the chain as little as possible. */
+/** The layouts of `docs/network/deployment.md`: which node is at which site, so that the loss of a site stalls the chain as little as possible. */
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ClusterPlan } from './plan.ts'

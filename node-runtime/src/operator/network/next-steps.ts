@@ -18,7 +18,7 @@ export const NO_LOCATION =
   'For Cloudflare, first set LOCATION_HINT in wrangler.toml to the region of most masters, as --location does: the registries stay where they are made.'
 
 const NO_CONTROL_PLANE =
-  'The network has no control plane, so nothing renews the certificates. They expire after five years: see docs/own-arbiter.md.'
+  'The network has no control plane, so nothing renews the certificates. They expire after five years: see docs/network/own-arbiter.md.'
 
 /** Lists what was written and what to do next. */
 export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): string {
@@ -64,7 +64,7 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
     formatTable([['CLUSTER', 'NODE', 'SITE', '', 'PEERS', 'API'], ...rows]),
     '',
     'All private keys were made on this machine. That suits a trial, or one operator of all clusters. Members that do not',
-    'trust each other make their own keys instead: see `baton member create` and docs/founding.md.',
+    'trust each other make their own keys instead: see `baton member create` and docs/network/founding.md.',
     '',
     ...(authorityUrl === null ? [NO_CONTROL_PLANE] : placeLines(place)),
     '',

@@ -29,6 +29,6 @@ export async function signingKeyOf(
     return { publicKey: publicKeyOption(names.publicKey, publicKey), sign: signerCommand(command) }
   }
   throw new BatonError('BAD_REQUEST', `give either ${names.key}, or ${names.signerCommand} with ${names.publicKey}`, {
-    remedy: 'see docs/keys.md, "Sign as the owner"',
+    remedy: 'see docs/network/keys.md, "Sign as the owner"',
   })
 }

@@ -170,6 +170,6 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicyS
 
 function tooOld(who: string): BatonError {
   return new BatonError('PROTOCOL_VERSION', `${who} is older than 0.3.0, and takes no change of a policy`, {
-    remedy: 'upgrade it first (docs/upgrades.md)',
+    remedy: 'upgrade it first (docs/upgrade/upgrades.md)',
   })
 }

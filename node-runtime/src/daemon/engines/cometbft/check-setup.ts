@@ -83,7 +83,7 @@ async function checkHsm({ engine: { hsm, publicKey }, dataFolder }: ValidatorNod
     longest &&
     `the HSM token ${hsm.token} signs at most ${longest} bytes: with longer vote extensions, the validator cannot precommit`
   if (problem === null) return [slowness, tooShort].filter((one) => typeof one === 'string')
-  throw new BatonError('CONFIG_INVALID', problem, { remedy: 'see docs/hsm.md' })
+  throw new BatonError('CONFIG_INVALID', problem, { remedy: 'see docs/validator/hsm.md' })
 }
 
 /**

@@ -59,7 +59,7 @@ export async function testConfinement(config: ValidatorNode): Promise<string | n
     : await new Promise((resolve) =>
         execFile(program, args, (error, _, said) => resolve(error && (lastLineOf(said) || error.message))),
       )
-  const remedy = 'To prevent that, run the signers apart from the daemons: see docs/signers-apart.md'
+  const remedy = 'To prevent that, run the signers apart from the daemons: see docs/validator/signers-apart.md'
   return why === null
     ? null
     : `the chain's daemon can read the ${hsm ? 'PIN' : 'share'} of this node (${why}). ${remedy}`

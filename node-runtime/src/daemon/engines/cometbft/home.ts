@@ -218,7 +218,7 @@ export function stateIn(stateFile: string): z.infer<typeof stateSchema> {
   if (read.ok) return read.value
   throw new BatonError('CONFIG_INVALID', `${stateFile} is damaged, so the last vote of the validator is unknown`, {
     why: 'a validator that does not know its last vote could sign twice',
-    remedy: 'put back the file as the validator last wrote it: see docs/cometbft.md',
+    remedy: 'put back the file as the validator last wrote it: see docs/validator/cometbft.md',
   })
 }
 

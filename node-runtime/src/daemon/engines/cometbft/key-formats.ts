@@ -22,7 +22,7 @@ export function wholeKeyIn(file: string): string {
   if (HORCRUX_SHARD.test(text))
     throw refuse(
       'is one shard of Horcrux, and not the key of the validator',
-      `${USE_BACKUP}, or move with the shards: see docs/remote-signers.md`,
+      `${USE_BACKUP}, or move with the shards: see docs/validator/remote-signers.md`,
     )
   if (BASE64.test(text.trim())) {
     const bytes = Buffer.from(text, 'base64')

@@ -50,7 +50,7 @@ function meaningLines({ change: { what }, member }: Proposal, set: MemberSet): r
       return [
         `The nodes of ${what.cluster} lose their links, and its keys their rights as those of a member. It keeps the blocks that it has.`,
         'This is final: the name and the keys can never be admitted again.',
-        'Settle its assets and records first: docs/ledger-reference.md, "When a member leaves".',
+        'Settle its assets and records first: docs/ledger/ledger.md, "When a member leaves".',
       ]
     case 'claim-owner':
       return [
