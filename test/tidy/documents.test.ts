@@ -139,7 +139,8 @@ describe('links and paths in documents', () => {
     const outside = sourceFiles('.', /\.(md|ts|mjs|toml|json)$/)
       .filter(
         ({ path, text }) =>
-          !path.startsWith('test/tidy/') && /(?<![./\w])\.\.\/shared\/[A-Z]+\.md|DESIGN\.md/.test(text),
+          !path.startsWith('test/tidy/') &&
+          /(?<![./\w])\.\.\/shared\/(?!RULES|AUDITING)[A-Z]+\.md|DESIGN\.md/.test(text),
       )
       .map(({ path }) => path)
     expect(outside).toEqual([])

@@ -27,15 +27,15 @@ test('the README has at most 650 words', () => {
 const MOST_WORDS: Readonly<Record<string, number>> = {
   docs: 600,
   'docs/formats': 5_800,
-  'docs/ledger': 21_000,
-  'docs/network': 17_000,
-  'docs/operate': 15_700,
-  'docs/reference': 17_300,
+  'docs/ledger': 20_200,
+  'docs/network': 16_000,
+  'docs/operate': 15_000,
+  'docs/reference': 15_000,
   'docs/samples': 3_200,
-  'docs/start': 5_100,
-  'docs/storage': 7_500,
+  'docs/start': 4_800,
+  'docs/storage': 7_200,
   'docs/upgrade': 5_000,
-  'docs/validator': 9_800,
+  'docs/validator': 9_400,
 }
 
 test('each folder of the manual stays within its words', () => {

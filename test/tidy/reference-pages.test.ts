@@ -8,7 +8,7 @@ import { expect, test } from 'vitest'
 import { RULES_FILE, withGeneralRules } from '../monitoring/general-rules.ts'
 import { wholeProgram } from './commands.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
-import { alertSections, commandSections, errorSections } from './reference-pages.ts'
+import { alertSections, commandSections, errorSections, routeSection } from './reference-pages.ts'
 import { ROOT } from './source-files.ts'
 
 const UPDATE = 'UPDATE_MANUAL=1 npm run test:tidy'
@@ -50,6 +50,16 @@ test('docs/reference/alerts.md has every alert, as the table describes it', () =
   const sections = alertSections()
   expect(firstColumnOf(sections).sort()).toEqual(Object.keys(ALERTS).sort())
   expectPageToEndWith('docs/reference/alerts.md', sections)
+})
+
+test('docs/reference/api.md has every route, as the OpenAPI document describes it', () => {
+  expectPageToEndWith('docs/reference/api.md', routeSection())
+})
+
+test('docs/reference/configuration.md has the sample with all settings', () => {
+  const sample = readFileSync(join(ROOT, 'node-runtime/samples/reference.toml'), 'utf8')
+  const source = 'This is the file [`reference.toml`](../../node-runtime/samples/reference.toml).'
+  expectPageToEndWith('docs/reference/configuration.md', `## All settings\n\n${source}\n\n\`\`\`toml\n${sample}\`\`\``)
 })
 
 test('the general rules for Prometheus follow the table of alerts', () => {

@@ -1,7 +1,10 @@
-/** The parts of the manual that are made from the code: all commands, alerts and error codes. */
+/** The parts of the manual that are made from the code: all commands, alerts, error codes and routes. */
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/base/errors'
 import { ALERTS, type AlertRow } from '@baton/shared/insight/alerts'
 import type { CommandUnknownOpts as Command } from 'commander'
+import { z } from 'zod'
+import { ANSWERS } from '../../node-runtime/src/api/openapi/answers.ts'
+import { ROUTES, type Route, type RouteName } from '../../node-runtime/src/api/route-table.ts'
 import { EXIT_STATUS } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { EXPLANATIONS } from '../../node-runtime/src/platform/program/explain-error.ts'
 
@@ -57,6 +60,24 @@ export function errorSections(): string {
     return [`## ${heading}`, exit, table(['code', 'HTTP', 'meaning', 'what to do'], rows)]
   })
   return sections.join('\n\n')
+}
+
+export function routeSection(): string {
+  const rows = Object.entries<Route>(ROUTES).map(([name, { summary, query, header, body }]) => {
+    const taken = { ...query?.shape, ...header?.shape, ...body?.json.shape }
+    const parameters = Object.entries<z.ZodType>(taken).map(([key, field]) => {
+      const usual = field.safeParse(undefined).data
+      return `\`${key}\`${usual === undefined ? '' : ` (default ${usual})`}: ${field.description ?? ''}`.replace(
+        /: $/,
+        '',
+      )
+    })
+    const answer = ANSWERS[name as RouteName]
+    const fields = answer.body instanceof z.ZodObject ? Object.keys(answer.body.shape) : []
+    const answered = [fields.map((field) => `\`${field}\``).join(', '), answer.orNot ? '; status 503 means no' : '']
+    return [`\`${name}\``, summary, parameters.join('<br>'), answered.join('')]
+  })
+  return `## All routes\n\n${table(['route', 'purpose', 'takes', 'the answer includes'], rows)}`
 }
 
 /** In the groups and the order of `baton --help`. */

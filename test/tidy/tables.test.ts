@@ -8,12 +8,8 @@ import { genesisAuditSchema } from '@baton/shared/formats/genesis/audit'
 import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
 import { describe, expect, test } from 'vitest'
-import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
-import { ENGINE_KINDS } from '../../node-runtime/src/daemon/engines/kinds.ts'
 import { BUDGET_MIB, SHARES } from '../../node-runtime/src/platform/memory-budget.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/platform/program/exit-status.ts'
-import { engineSchema } from '../../node-runtime/src/setup/config/engine-table.ts'
-import { configSchema, knownKeys } from '../../node-runtime/src/setup/config/schema.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
 import { ROOT } from './source-files.ts'
 
@@ -24,17 +20,6 @@ function source(path: string): string {
 }
 
 describe('docs/reference/configuration.md', () => {
-  test('has every setting of baton.toml, and no other', () => {
-    const { '': top = [], ...tables } = knownKeys(configSchema('/', engineSchema(ENGINE_KINDS)))
-    const settings = [
-      ...top.filter((key) => !Object.hasOwn(tables, key)),
-      ...Object.entries(tables).flatMap(([table, keys]) => keys.map((key) => `${table}.${key}`)),
-    ]
-    const documented = firstColumnOf(sectionOf(configuration, 'baton.toml').split('\n### ')[0]!)
-    expect(settings.length).toBeGreaterThan(30)
-    expect(documented.sort()).toEqual(settings.sort())
-  })
-
   test('has every policy of genesis, and no other', () => {
     const policies = [
       ...Object.keys(clusterPolicySchema.shape),
@@ -68,11 +53,6 @@ test.each(['docs/ledger/ledger.md', 'docs/formats/signing.md'])('%s names every 
 describe('docs/reference/api.md', () => {
   const { text } = page('docs/reference/api.md')
 
-  test('has every route of a node, and no other', () => {
-    const documented = firstColumnOf(text).filter((code) => /^[A-Z]+ \//.test(code))
-    expect(documented.sort()).toEqual(Object.keys(ROUTES).sort())
-  })
-
   test('has every field of the status, and no other', () => {
     const declared = /interface NodeStatus \{([\s\S]*?)\n\}/.exec(source('node-runtime/src/api/node-service.ts'))![1]!
     const fields = [...declared.matchAll(/^ {2}readonly (\w+)/gm)].map((match) => match[1]!)
@@ -81,7 +61,9 @@ describe('docs/reference/api.md', () => {
 
   test('has the limits of the code', () => {
     const [KiB, MiB] = [2 ** 10, 2 ** 20]
-    const numbers = sectionOf(text, 'Limits').match(/\d[\d,]*/g)!
+    const numbers = sectionOf(text, 'Limits')
+      .split('<!--')[0]!
+      .match(/\d[\d,]*/g)!
     expect(numbers.map((number) => Number(number.replaceAll(',', '')))).toEqual([
       LIMITS.transactionBytes / KiB,
       LIMITS.batchTransactions,

@@ -121,7 +121,7 @@ export const ROUTES = {
     summary: 'Hand over a notice of an owner, which this node stores and passes on',
     body: { json: noticeBody },
   },
-  'GET /openapi.json': { id: 'getOpenApi', summary: 'This document' },
+  'GET /openapi.json': { id: 'getOpenApi', summary: 'The OpenAPI document of these routes' },
   'GET /console/': { id: 'getConsole', summary: 'The web console' },
   'GET /health': { id: 'getHealth', summary: 'Whether this node is healthy' },
   'GET /live': { id: 'isLive', summary: 'Whether the process works' },

@@ -323,7 +323,7 @@ const TABLE = {
     meaning:
       'Two grants name different masters for one token, or a node was granted against what its master had signed.',
     remedy:
-      "Stop the node; the others take over. The authority's key may be stolen: [security.md](reference/security.md#what-a-stolen-control-plane-can-do).",
+      "Stop the node; the others take over. The authority's key may be [stolen](reference/security.md#what-a-stolen-control-plane-can-do).",
   },
   quarantined: {
     health: 'unhealthy',
@@ -372,7 +372,7 @@ const TABLE = {
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The registry grants nothing.',
-    remedy: '[restore.md](operate/restore.md).',
+    remedy: '[Restore the registry](operate/restore.md).',
   },
   paused: {
     health: 'warning',
@@ -641,7 +641,8 @@ const TABLE = {
     fix: ['decide'],
     meaning:
       "The date of the chain is more than an hour ahead of the host's clock. Quotas do not begin anew, and changes of the members expire at once.",
-    remedy: 'If the clock is right, see [a chain with a wrong date](upgrade/upgrades.md#a-chain-with-a-wrong-date).',
+    remedy:
+      'If the clock is right, see [a chain with a wrong date](upgrade/ledger-rules.md#a-chain-with-a-wrong-date).',
   },
   'slow-node': {
     health: 'warning',
@@ -705,7 +706,7 @@ const TABLE = {
     blocksHome: true,
     fix: ['decide'],
     meaning: 'The recovery cannot end, and the chain has stalled.',
-    remedy: '[Master and standby are both lost](operate/operating.md#master-and-standby-are-both-lost).',
+    remedy: '[Master and standby are both lost](operate/restarts.md#master-and-standby-are-both-lost).',
   },
   'recovery-fallback': {
     health: 'warning',

@@ -496,7 +496,7 @@ test('[DG4, AR5] after a restore, an archive that is not mounted is named before
     'c1-n2': { health: [{ code: 'resync', why: '' }, gap] },
   }
   expect(diagnosisLines(diagnose(overviewOf(restored, STANDS))).join('\n')).toMatch(
-    /srv.a: .*To do: On c1-n2, fix the mount.* Restart c1-n2.*If that does not help: See docs.backup/s,
+    /srv.a: .*To do: On c1-n2, fix the mount.* Restart c1-n2.*If that does not help: See docs.storage.backup/s,
   )
 })
 
@@ -508,7 +508,7 @@ test('[DG4, AR5] beside an archive that cannot be executed, a node that is down 
     'c2-n3': { up: false },
   }
   expect(diagnosisLines(diagnose(overviewOf(restored, STANDS))).join('\n')).toMatch(
-    /another result.*To do: See docs.backup.*If that does not help: Start c2-n3.*baton recovery continue/s,
+    /another result.*To do: See docs.storage.backup.*If that does not help: Start c2-n3.*baton recovery continue/s,
   )
 })
 

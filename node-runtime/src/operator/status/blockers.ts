@@ -138,7 +138,7 @@ function expiredCertificate({ node, certificateFile, dataFolder }: OwnNode, now:
   const certificate = peekFile(laterCertificateFile(certificateFile, dataFolder))
   if (certificate === null || certificate.expiresAt > now) return null
   const why = `its certificate expired at ${isoDate(certificate.expiresAt)}: have the owner sign a new one (baton node certify), and install it (baton key install)`
-  return { why, step: decide('keys.md#renew-a-certificate', [node]) }
+  return { why, step: decide('network/keys.md#renew-a-certificate', [node]) }
 }
 
 function ownStop({ dataFolder }: OwnNode): Blocker | null {
