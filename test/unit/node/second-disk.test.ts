@@ -1,6 +1,7 @@
 import type { ClusterId, Instant } from '@baton/shared/base/ids'
 import { holdsOnly } from '@baton/shared/core/node/delivery/told'
 import { stopObstacle } from '@baton/shared/core/node/moves/can-stop'
+import { onlyLogged } from '@baton/shared/core/node/peers/later-copies'
 import { workingHeight } from '@baton/shared/core/node/recovery/epoch-ack'
 import { tipHeight } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
@@ -66,6 +67,28 @@ test('[GU4] a node with wrong results loads a bounded part of its log at a start
   world.start('c1-n1')
   expect(holder.state.log.decided.size).toBeLessThanOrEqual(65)
   expect(workingHeight(holder.state)).toBe(voted)
+})
+
+test('[GU4, RT11] a corrected node of a lone member loads a bounded part of its log, and executes all of it without a peer', () => {
+  const world = settledWorld({ clusters: 1, nodes: 2, durability: 'required' })
+  const [master, holder] = [world.host('c1-n1'), world.host('c1-n2')]
+  world.miscount(holder.node, miscounting(world.application))
+  for (let block = 0; block < 3; block++) submitsUntilAcknowledged(world, 1)
+  const early = master.disk.copy()
+  for (let block = 0; block < 140; block++) submitsUntilAcknowledged(world, 1)
+  world.run(300)
+  const { height, hash } = master.state.chain.tip
+  for (const { node } of [master, holder]) world.kill(node)
+  world.repair(holder.node)
+  const { resync } = holder.disk
+  holder.copyState({ disk: early } as never)
+  holder.disk.resync = resync
+  world.start(holder.node)
+  expect(holder.state.log.decided.size).toBeLessThanOrEqual(65)
+  expect(onlyLogged(holder.state)).toBe(height)
+  world.run(5_000)
+  expect(holder.state.chain.tip).toMatchObject({ height, hash })
+  expect(holder.state.log.onDisk).toBeNull()
 })
 
 test.each([0, 1])(

@@ -1,7 +1,7 @@
 /** Builds the state of a node from its disk. */
 
 import { BatonError } from '../../base/errors.ts'
-import type { ClusterId, Credential, Hash, Height, Instant, Jws, LogIndex } from '../../base/ids.ts'
+import type { ClusterId, Credential, Height, Instant, Jws, LogIndex } from '../../base/ids.ts'
 import type { HashFunction } from '../../base/step.ts'
 import { decodeContent } from '../../formats/log/content-codec.ts'
 import type { ChainState } from '../chain/chain.ts'
@@ -16,24 +16,15 @@ import { BLANK_DELIVERY } from './delivery/types.ts'
 import { NO_FACTS } from './facts.ts'
 import { blankHeights } from './heights/types.ts'
 import { lowersHeight } from './log/interpret.ts'
-import {
-  BLANK_LOG,
-  type DecidedHeight,
-  type KnownBody,
-  type LoggedAct,
-  type LoggedSignature,
-  type TransferMark,
-} from './log/types.ts'
+import { leaveOnDisk } from './log/on-disk.ts'
+import { BLANK_LOG, type DecidedHeight, type LoggedSignature, type TransferMark } from './log/types.ts'
 import { BLANK_PEERS } from './peers/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
 import { blankResults } from './results/types.ts'
 import type { CoreNodeConfig, NodeState } from './state.ts'
 import type { StartingNode } from './store.ts'
 
-/**
- * GU4: a node with wrong results cannot execute its log, so the log grows with the chain. It loads this much of the decided heights, and the newest
- * decision; other members have the rest. In a network of one member the log may be the last copy, so all of it is loaded.
- */
+/** GU4: a node that must re-sync may have a log of any length. It loads this much of the decided heights. */
 const UNEXECUTED_MAX = { heights: 64, bytes: 32 * 2 ** 20 }
 
 /** Sends nothing: the driver feeds `start` next. Throws `STORAGE_DAMAGED` on a log entry that cannot be decoded. */
@@ -45,9 +36,8 @@ export function openNode(
   now: Instant,
 ): NodeState {
   let ends: Pick<GuardState, 'base' | 'last' | 'spans'> = { base: stored.base, last: stored.base, spans: [] }
-  const bodies = new Map<Hash, KnownBody>()
-  let acts: LoggedAct[] = []
-  const decided = new Map<number, DecidedHeight>()
+  let loaded: ReturnType<typeof leaveOnDisk> = { acts: [], bodies: new Map(), decided: new Map(), onDisk: null }
+  let loadedBytes = 0
   const executedAt: { height: DecidedHeight['certificate']['height']; index: LogIndex }[] = []
   const unverified = new Map<Jws, Credential>()
   const transferMarks: TransferMark[] = []
@@ -55,15 +45,6 @@ export function openNode(
   const signatures: LoggedSignature[] = []
   const verified = new Set(stored.masterships.map(({ credential }) => credential.grant))
   const tip = chain.tip.height
-  const loaded = { upTo: tip + 1, bytes: 0 }
-  const leaveOnDisk = (newest: Height) => {
-    if (newest <= tip + UNEXECUTED_MAX.heights && loaded.bytes <= UNEXECUTED_MAX.bytes)
-      loaded.upTo = Math.max(loaded.upTo, newest)
-    const goes = (height: number) => height > loaded.upTo && height <= newest
-    acts = acts.filter(({ content }) => !goes(content.height))
-    for (const [key, { block }] of bodies) if (goes(block.header.height)) bodies.delete(key)
-    for (const height of decided.keys()) if (goes(height) && height < newest) decided.delete(height)
-  }
   for (const entry of stored.entries) {
     ends = extend(ends, entry)
     const content = decodeContent(entry.kind, entry.body)
@@ -72,14 +53,14 @@ export function openNode(
       case 'vote':
       case 'proposal':
       case 'polka':
-        if (content.value.height > tip) acts.push({ index: entry.index, content: content.value })
+        if (content.value.height > tip) loaded.acts.push({ index: entry.index, content: content.value })
         break
       case 'body': {
         const block = decodeBlock(hash, content.value.block)
         if (!block.ok) throw damagedEntry(entry.index, block.why)
         if (block.value.header.height > tip) {
-          loaded.bytes += entry.body.length
-          bodies.set(block.value.hash, { block: block.value, facts: NO_FACTS, logged: entry.index })
+          loadedBytes += entry.body.length
+          loaded.bodies.set(block.value.hash, { block: block.value, facts: NO_FACTS, logged: entry.index })
         }
         break
       }
@@ -88,9 +69,15 @@ export function openNode(
         if (!certificate.ok) throw damagedEntry(entry.index, certificate.why)
         const { height } = certificate.value
         if (height > tip)
-          decided.set(height, { index: entry.index, certificate: certificate.value, certified: false, asked: false })
+          loaded.decided.set(height, {
+            index: entry.index,
+            certificate: certificate.value,
+            certified: false,
+            asked: false,
+          })
         else executedAt.push({ height, index: entry.index })
-        if (stored.resyncNeeded && config.policies.size > 1 && height > tip) leaveOnDisk(height)
+        const isFull = height > tip + UNEXECUTED_MAX.heights || loadedBytes > UNEXECUTED_MAX.bytes
+        if (stored.resyncNeeded && isFull) loaded = leaveOnDisk(loaded, tip, height, height)
         break
       }
       case 'token': {
@@ -132,10 +119,8 @@ export function openNode(
     recovery: null,
     log: {
       ...BLANK_LOG,
-      bodies,
-      acts,
+      ...loaded,
       transferMarks,
-      decided,
       executedAt,
       signatures,
       unverified,

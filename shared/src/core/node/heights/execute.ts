@@ -17,6 +17,7 @@ import { catchUpAfterBlock } from '../log/catch-up.ts'
 import { compactLog } from '../log/compaction.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { forgetExecuted, keepBody, keepDecided } from '../log/interpret.ts'
+import { readAgain } from '../log/on-disk.ts'
 import { markResync } from '../log/resync.ts'
 import { dropNamed } from '../peers/superseded.ts'
 import { recoveryAdvanced } from '../recovery/recovery.ts'
@@ -33,6 +34,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   if (step.state.heights.paused?.kind === 'executing') return
   const application = nextApplication(step.state.chain, step.context)
   if (isBeyondRules(step.state.chain) || application === null) return
+  readAgain(step)
   const height = (tipHeight(step.state) + 1) as Height
   const decided = step.state.log.decided.get(height)
   if (decided === undefined) {
@@ -105,7 +107,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   recoveryAdvanced(step)
   startHeight(step)
   catchUpAfterBlock(step)
-  if (step.state.log.decided.has(height + 1)) later(step, { kind: 'execute' })
+  if (step.state.log.decided.has(height + 1) || step.state.log.onDisk !== null) later(step, { kind: 'execute' })
   else fillGap(step)
 }
 

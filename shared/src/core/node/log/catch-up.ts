@@ -1,6 +1,6 @@
 /** GU5: sends decided blocks to peers that lag, and takes in those that this node has requested. */
 
-import type { Height, LogIndex, NodeId } from '../../../base/ids.ts'
+import type { Height, NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { Blocks, GetBlocks, WantHeight } from '../../../formats/peer-messages.ts'
 import { type CurrentStep, later, sendTo, setLog } from '../current-step.ts'
@@ -14,7 +14,7 @@ import { hasLeft } from '../voters.ts'
 import { askForBlocks, endCatchUp, nearestPeers, noteAnswer } from './fetch-blocks.ts'
 import { keepBody, keepDecided } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
-import { loggedBlocks } from './logged-blocks.ts'
+import { loggedBlocks, logOf } from './logged-blocks.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Sends blocks of this node's chain. */
@@ -25,10 +25,8 @@ export function serveBlocks(step: CurrentStep, to: NodeId, { request, from, to: 
 }
 
 /** RT11. */
-function readLogged({ state: { guard }, context }: CurrentStep, from: number, to: number): Blocks['blocks'] {
-  const entry = (index: LogIndex) => context.log.entries(index, index, Number.POSITIVE_INFINITY)[0]
-  const log = { base: guard.base.index, last: guard.last.index, entry }
-  return oneRange(loggedBlocks(log, context.hash, from), to - from + 1)
+function readLogged(step: CurrentStep, from: number, to: number): Blocks['blocks'] {
+  return oneRange(loggedBlocks(logOf(step), step.context.hash, from), to - from + 1)
 }
 
 /** The first of these blocks, as many as one message takes. */

@@ -11,6 +11,7 @@ import { type CurrentStep, later, setLog } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
+import { leaveOnDisk } from './on-disk.ts'
 import { keepSignature } from './signatures.ts'
 import type { DecidedHeight, KnownBody, LogState } from './types.ts'
 
@@ -56,7 +57,9 @@ export function interpret(
         return
       }
       keepDecided(step, { index, certificate: certificate.value, certified: false, asked: false })
-      if (step.state.results.differing !== null) forgetPassed(step, height)
+      const { log, results } = step.state
+      const first = results.differing === null ? log.onDisk?.from : tip
+      if (first !== undefined) setLog(step, leaveOnDisk(log, tip, first, height))
       later(step, { kind: 'execute' })
       return
     }
@@ -127,20 +130,6 @@ export function forgetExecuted(step: CurrentStep, height: Height, index: LogInde
     bodies: new Map([...bodies].filter(([, known]) => known.block.header.height > height)),
     decided: new Map([...decided].filter(([of]) => of > height)),
     executedAt: index === null ? executedAt : [...executedAt, { height, index }],
-  })
-}
-
-/**
- * GU4: a node with wrong results cannot execute the block after its tip. Later heights that are decided stay only on its disk, or its memory would grow
- * with the chain. The newest decision stays, because it shows how far the cluster has voted (RC1).
- */
-function forgetPassed(step: CurrentStep, newest: Height): void {
-  const { acts, bodies, decided } = step.state.log
-  const stays = (height: number) => height <= tipHeight(step.state) + 1 || height > newest
-  setLog(step, {
-    acts: acts.filter((act) => stays(act.content.height)),
-    bodies: new Map([...bodies].filter(([, known]) => stays(known.block.header.height))),
-    decided: new Map([...decided].filter(([height]) => stays(height) || height === newest)),
   })
 }
 

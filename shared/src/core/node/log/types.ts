@@ -6,6 +6,7 @@ import type { SignState } from '../../../formats/log/sign-state.ts'
 import type { AppendAck, LogBase, LogPosition, RequiredSet } from '../../../formats/log/types.ts'
 import type { KnownSyncSet, RecordedReshape } from '../../../formats/statements/recorded-sync-set.ts'
 import type { ActContent } from '../../chain/consensus/resume.ts'
+import type { Span } from '../../chain/retention/inventory.ts'
 import type { Block, CommitCertificate } from '../../chain/types.ts'
 import type { BlockFacts } from '../facts.ts'
 import type { UnsignedAct } from '../io.ts'
@@ -127,6 +128,8 @@ export interface LogState {
   readonly transferMarks: readonly TransferMark[]
   /** By height, all above the tip. */
   readonly decided: ReadonlyMap<number, DecidedHeight>
+  /** GU4: decided heights whose blocks are in the log, and not in memory. */
+  readonly onDisk: Span | null
   /** Log indices of executed heights, oldest first: what may be compacted (GU6). */
   readonly executedAt: readonly { readonly height: Height; readonly index: LogIndex }[]
   /** SG1: the newest held `signature` entry of the log, and those after it. */

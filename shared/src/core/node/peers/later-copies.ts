@@ -52,9 +52,9 @@ function ownEnd(state: NodeState): CopyEnd | null {
   return end.height === 0 ? null : end
 }
 
-/** GU4: the last decided height in the log of a node that cannot execute it; 0 if there is none. */
+/** GU4: the last decided height in the log of a node that cannot execute it, or has not loaded it; 0 if there is none. */
 export function onlyLogged(state: NodeState): Height {
-  if (state.results.differing === null || isGivenUp(state)) return 0 as Height
+  if ((state.results.differing === null && state.log.onDisk === null) || isGivenUp(state)) return 0 as Height
   let last = 0
   for (const [height, { index }] of state.log.decided) if (index !== null && height > last) last = height
   return last as Height
