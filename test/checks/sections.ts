@@ -170,6 +170,7 @@ function fullParts(): readonly Part[] {
           'other-archive',
           'rotation',
           'only-the-log',
+          'dropping-peer',
           'snapshots',
           'old-plane',
         ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DiagnosisSummary, ProblemSummary } from '@baton/shared/formats/diagnosis-summary'
 import type { Step } from '@baton/shared/formats/remedy'
 import type { Host } from './host.ts'
+import { dailyBackup } from './host-operations.ts'
 import { get, type Ran, say } from './process.ts'
 import type { Service } from './service.ts'
 import { Violation } from './violation.ts'
@@ -332,6 +333,15 @@ export class Operator {
         return controlPlane.runs && !controlPlane.isFrozen
           ? 'needless'
           : this.#each([controlPlane], (one) => one.restart())
+      case 'back-up':
+        return this.#each(
+          hosts.filter(({ series }) => series !== null),
+          (host) =>
+            dailyBackup(this.#world, host)().then(
+              () => true,
+              () => false,
+            ),
+        )
       case 'fence':
         await Promise.all(hosts.map((host) => host.powerOff()))
         return 'done'

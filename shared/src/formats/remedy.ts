@@ -20,6 +20,8 @@ export const ACTS = [
   'fix-engine',
   /** The connection to the token, its PIN, or its key. */
   'fix-hsm',
+  /** Run the timer's service or the job that takes the backups. */
+  'back-up',
   'upgrade',
   /** Make sure that no earlier process or copy of these nodes runs. */
   'fence',

@@ -425,11 +425,11 @@ const TABLE = {
     notify: 'page',
     blocksHome: false,
     traits: ['starts-at-zero', 'quoted'],
-    fix: ['decide'],
+    fix: ['back-up', 'decide'],
     meaning:
       'The newest [backup](storage/backup.md#back-up-every-day) is too old or missing, or the blocks that follow it are gone.',
     remedy:
-      'Read why the timer or the job fails, and run it. To end the watch, remove `backup.maxAge`, and delete `data/last-backup.json`.',
+      'Run the backup job, and read why it has failed. If the blocks after each backup are dropped, let a node archive them. To end the watch, remove `backup.maxAge`, and delete `data/last-backup.json`.',
   },
   'archive-gap': {
     health: 'warning',
@@ -747,7 +747,8 @@ const TABLE = {
     fix: [],
     meaning:
       'The node computed a wrong result, and has [repaired itself](../shared/RULES.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
-    remedy: 'Check the memory and the program of that host. Then delete the folder that the message names.',
+    remedy:
+      'Check the memory and the program of that host. The message says whether the folder may be deleted, or may have [a last copy](storage/copies.md).',
   },
   'differs-from-master': {
     health: 'unhealthy',

@@ -27,6 +27,7 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
         ? `The engine of ${on} ends by itself: check ${what}.`
         : `Make sure that the engine of ${on} runs and has peers.`,
     'fix-hsm': (on) => `Check the HSM of ${on}: its connection, its PIN and its key.`,
+    'back-up': (on) => `Run the backup job of ${on} now. If it fails, its output says why.`,
     upgrade: (on) => `Install the newest Baton on ${on}.`,
     fence: (on) =>
       on === ''

@@ -18,8 +18,10 @@ import { freePorts } from '../../../node-runtime/src/trial/local-network/free-po
 import { freshFolder } from '../retention/long-chain.ts'
 import { chainIn, type Shape, writeBackup } from './stored.ts'
 
-async function beside(peer: (Shape & { readonly hasLog?: boolean; readonly overruled?: object }) | null) {
-  const { from = 1, to = 5 } = peer ?? {}
+async function beside(
+  peer: (Shape & { readonly hasLog?: boolean; readonly drops?: true; readonly overruled?: object }) | null,
+) {
+  const { to = 5 } = peer ?? {}
   const { nodes, genesis } = await createNetwork({
     network: 'trade',
     out: join(freshFolder(), 'network'),
@@ -34,8 +36,8 @@ async function beside(peer: (Shape & { readonly hasLog?: boolean; readonly overr
   const { tls } = await loadIdentity(its, Date.now() as never)
   const server = createServer(tls, ({ url }, response) => {
     const hash = store.block(Number(url!.slice(COPY_PATH.length)) as never)?.hash ?? null
-    const usual = { archived: null, hasLog: true, continuations: [], overruled: null }
-    response.end(JSON.stringify(peer && { ...usual, ...peer, heights: { from, to }, hash }))
+    const usual = { archived: null, drops: false, hasLog: true, continuations: [], overruled: null }
+    response.end(JSON.stringify(peer && { ...usual, ...peer, heights: { from: peer.from ?? 1, to }, hash }))
   })
   await once(server.listen(its.listen.peer), 'listening')
   const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
@@ -82,3 +84,11 @@ test.each([null, { to: 1, hasLog: false }])(
     expect([await run(), await run('1-')]).toEqual(['1-', 'done'])
   },
 )
+
+test.each([{}, ORDERED])('[RT10] the printed consent still works after the peer %j has dropped more', async (more) => {
+  const peer = { ...more, drops: true as const, from: 2 }
+  const { run } = await beside(peer)
+  const printed = await run()
+  peer.from = 3
+  expect([printed, await run('1-1'), await run(printed)]).toEqual(['1-4', '1-4', 'done'])
+})

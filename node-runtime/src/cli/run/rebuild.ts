@@ -42,7 +42,7 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
     )
   }
   await confirm(node, yes, 'repeat the command with --yes')
-  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined, { release() {} })
+  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined)
   rmSync(join(dataFolder, COPIES_NOTE_FILE), { force: true })
   if (json) return printJson({ node, aside })
   if (blocks.length > 0) print(`To list the transactions of the blocks that are given up: ${listing(aside)}`)
@@ -54,11 +54,12 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
 
 function refusal(
   { node, cluster }: NodeConfig,
-  { blocks, votes, left, told }: RebuildStake,
+  { blocks, votes, soon = [], left, told }: RebuildStake,
   listing: string,
 ): BatonError {
   const what = [
     ...(blocks.length > 0 ? [`the last copy of the blocks ${describeSpans(blocks)}`] : []),
+    ...(soon.length > 0 ? [`soon of ${describeSpans(soon)}, which a peer is dropping`] : []),
     ...(votes.length > 0 ? [`the last log of ${cluster}`] : []),
   ].join(', and ')
   const keep =
@@ -68,6 +69,6 @@ function refusal(
   const list = blocks.length > 0 ? ` To list their transactions: ${listing}.` : ''
   return new BatonError('BAD_REQUEST', `${node} may have ${what}: nothing was changed`, {
     why: told.join('; ') || 'it has no peer',
-    remedy: `${keep}.${list} To give that up, add --give-up ${heightsWord([...blocks, ...votes])}`,
+    remedy: `${keep}.${list} To give that up, add --give-up ${heightsWord([...blocks, ...soon, ...votes])}`,
   })
 }

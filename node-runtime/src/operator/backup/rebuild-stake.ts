@@ -24,6 +24,8 @@ export interface RebuildStake {
   readonly blocks: readonly Span[]
   /** The heights at which only this log may have votes of the cluster. */
   readonly votes: readonly Span[]
+  /** The blocks that follow those in a peer that is dropping them. They may be at stake by the next attempt. */
+  readonly soon?: readonly Span[]
   /** RC6: the chain has left these blocks. */
   readonly left?: 'ordered' | 'fork' | undefined
   /** The first block that a peer has. */
@@ -58,6 +60,7 @@ async function stakeOf(
     return { blocks: [], votes: [], told }
   const note = readCopiesNote(config.dataFolder)
   const staying: (Span | null)[] = []
+  const shrinking: Span[] = []
   // Only a peer with a whole log shows from which height on an order has given up blocks.
   let left = note.left === 'ordered' && !running.some(({ hasLog }) => hasLog) ? undefined : note.left
   // RT6 has seen to the oldest blocks of a node with a retention.
@@ -76,6 +79,7 @@ async function stakeOf(
     if (isOther && left !== 'ordered')
       left = isLeftByOrder(own.mark, config.cluster, { ...peer, overruled }) ? 'ordered' : 'fork'
     const sameUpTo = isOther ? (shared?.to ?? 0) : going.to
+    if (peer.drops && shared !== null) shrinking.push(shared)
     staying.push(shared, peer.archived && { ...peer.archived, to: Math.min(peer.archived.to, sameUpTo) })
   }
   for (const path of archivesOf(config))
@@ -83,8 +87,12 @@ async function stakeOf(
       staying.push(...(await inTurn(() => archived(path, config, own)).catch(() => [])))
   const isLogKept = running.some(({ cluster, hasLog }) => cluster === config.cluster && hasLog)
   const votes = own.hasWholeLog && hasPeerInCluster && !isLogKept ? [{ from: going.to + 1, to: going.to + 1 }] : []
+  const blocks = atStake(going, staying)
+  const lasting = staying.filter((one) => one !== null && !shrinking.includes(one))
+  const next = shrinking.find(({ from }) => blocks.some(({ to }) => to + 1 === from))
   return {
-    blocks: atStake(going, staying),
+    blocks,
+    soon: next === undefined ? [] : atStake({ from: next.from, to: going.to }, lasting),
     votes,
     left,
     comparedFrom: Math.min(...running.map(({ heights }) => heights.from)),

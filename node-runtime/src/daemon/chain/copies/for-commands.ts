@@ -61,6 +61,8 @@ const signers = z.array(z.object({ cluster: id.clusterId, generation: id.generat
 export const copyAnswerSchema = z.object({
   heights: span,
   archived: span.nullable(),
+  /** Its retention moves the first of these heights. */
+  drops: z.boolean(),
   /** Of the block that was asked for. */
   hash: id.hash.nullable(),
   hasLog: z.boolean(),
@@ -76,6 +78,7 @@ export function copyAnswer({ config, store, state }: Node, path: string): string
   return JSON.stringify({
     heights: { from: firstBlock(store), to: store.tip() },
     archived: config.archive && readArchived(store, config.archive.folder),
+    drops: config.retention !== null,
     hash: store.block(height as Height)?.hash ?? null,
     hasLog: log.resync === null || isLeading(state()) || (results.differing !== null && isCurrent(state())),
     continuations: results.continuations.slice(-8),

@@ -203,6 +203,7 @@ export const zh: Dictionary = {
       'fix-hsm': (on) => `检查 ${on} 的 HSM：连接、PIN 和密钥。`,
       'fix-engine': (on, what) =>
         what ? `${on} 的引擎自行退出：请检查其日志、配置和数据库。` : `请确认 ${on} 的引擎正在运行并已连接对等节点。`,
+      'back-up': (on) => `请立即运行 ${on} 的备份任务；若失败，其输出会说明原因。`,
       upgrade: (on) => `请在 ${on} 上安装最新版 Baton。`,
       fence: (on) =>
         on === ''
