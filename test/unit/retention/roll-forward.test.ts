@@ -14,7 +14,7 @@ import { inTurn } from '../../../node-runtime/src/daemon/chain/archive/in-turn.t
 import { rollForward } from '../../../node-runtime/src/daemon/chain/archive/roll-forward.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { IS_BACKUP } from '../../../node-runtime/src/daemon/store/schema.ts'
-import { ASIDES_MAX, setDatabaseAside } from '../../../node-runtime/src/daemon/store/set-aside.ts'
+import { ASIDES_MAX, lockForAside, setDatabaseAside } from '../../../node-runtime/src/daemon/store/set-aside.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
 import { type VerifiedFolder, verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
@@ -121,9 +121,10 @@ test('[RT7] a data folder takes a bounded number of databases aside, and deletes
   const folder = freshFolder()
   new SignedConsortium(genesis, folder).store.close()
   for (let at = 0; at < ASIDES_MAX; at++) mkdirSync(join(folder, `aside-${at}`))
-  expect(() => setDatabaseAside(folder, new Date())).toThrow(/has 8 folders aside-/)
+  expect(() => lockForAside(folder)).toThrow(/has 8 folders aside-/)
   expect(readdirSync(folder)).toEqual(expect.arrayContaining(['node.db', 'aside-0']))
   rmSync(join(folder, 'aside-0'), { recursive: true })
+  lockForAside(folder).release()
   expect(setDatabaseAside(folder, new Date())).toContain('aside-')
 })
 

@@ -1,5 +1,5 @@
 /** RG9: puts the database of a node aside, so that its next start executes every block again from genesis. Nothing is deleted. */
-import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
@@ -28,7 +28,7 @@ export function requireRoomAside(folder: string): void {
   })
 }
 
-/** @throws as `setDatabaseAside` */
+/** @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs */
 export function lockForAside(folder: string): FolderLock {
   if (!existsSync(join(folder, DATABASE_FILE))) {
     throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`)
@@ -39,9 +39,9 @@ export function lockForAside(folder: string): FolderLock {
 
 /**
  * Moves the database, with log and chain, into a folder beside it. Owner notices and the votes of an arbiter node (MJ1) stay.
- * @returns that folder @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
+ * The caller holds `lockForAside`. @returns that folder @throws BatonError STORAGE_FAILED
  */
-export function setDatabaseAside(folder: string, now: Date, isGivenUp = false, lock = lockForAside(folder)): string {
+export function setDatabaseAside(folder: string, now: Date, isGivenUp = false): string {
   try {
     const aside = newFolder(folder, now, isGivenUp ? GIVEN_UP : '')
     // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
@@ -53,19 +53,34 @@ export function setDatabaseAside(folder: string, now: Date, isGivenUp = false, l
     return aside
   } catch (error) {
     throw storageError(error, folder, 'put the database aside')
-  } finally {
-    lock.release()
   }
 }
 
 /** RT7: gives the database a second name, under which it stays when a state takes its place. @returns that folder @throws as `requireRoomAside` */
 export function keepDatabaseAside(folder: string, now: Date, isWrong = false): string {
   requireRoomAside(folder)
-  if (isWrong) writeFileSync(join(folder, REPAIRED_FILE), `${now.toISOString()}\n`, { mode: 0o600 })
   const aside = newFolder(folder, now, isWrong ? WRONG : KEPT)
-  linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
-  syncFolder(aside)
-  return aside
+  try {
+    linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
+    if (isWrong) writeFileSync(join(aside, REPAIRED_FILE), `${now.toISOString()}\n`, { mode: 0o600 })
+    syncFolder(aside)
+    syncFolder(folder)
+    return aside
+  } catch (error) {
+    rmSync(aside, { recursive: true, force: true })
+    throw error
+  }
+}
+
+/** At a start. If no state has taken the place of the database, its second name goes. Otherwise a repair counts from now on. */
+export function settleAsides(folder: string): void {
+  const fileIn = (path: string) => statSync(join(path, DATABASE_FILE), { bigint: true, throwIfNoEntry: false })
+  for (const aside of usableAsides(folder).filter((path) => path.endsWith(KEPT))) {
+    const [kept, own] = [fileIn(aside), fileIn(folder)]
+    const isSecondName = kept !== undefined && kept.nlink > 1n && kept.dev === own?.dev && kept.ino === own.ino
+    if (isSecondName) rmSync(aside, { recursive: true })
+    else if (existsSync(join(aside, REPAIRED_FILE))) renameSync(join(aside, REPAIRED_FILE), join(folder, REPAIRED_FILE))
+  }
 }
 
 /** 0: never. */

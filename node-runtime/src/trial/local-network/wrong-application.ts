@@ -2,7 +2,7 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
+import { lockForAside, setDatabaseAside } from '../../daemon/store/set-aside.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
 
 const FILE = 'faulty-application.mjs'
@@ -27,5 +27,6 @@ export function makeWrong({ folder }: NodeFiles): void {
 /** Call while the node is stopped. Corrects the application and moves the database aside, as `baton rebuild` does. */
 export function putRight({ folder, dataFolder }: NodeFiles): void {
   rmSync(join(folder, FLAG), { force: true })
+  using _held = { [Symbol.dispose]: lockForAside(dataFolder).release }
   setDatabaseAside(dataFolder, new Date())
 }

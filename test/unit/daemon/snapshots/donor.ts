@@ -23,6 +23,7 @@ export const KEEPS_ALL: StateTakerOptions['copies'] = {
   own: { t: 'keeping', first: 1 as Height, height: 0 as Height, drops: false, lasts: true, archived: null },
   mayGiveUpBlocks: true,
   hasLastCopy: false,
+  onlyIn: () => [],
   hasDropped: () => false,
 }
 

@@ -12,7 +12,7 @@ import {
   reachOf,
   readArchived,
 } from '@baton/shared/core/chain/retention/copies'
-import { atStake } from '@baton/shared/core/chain/retention/inventory'
+import { atStake, type Span } from '@baton/shared/core/chain/retention/inventory'
 import { KnownCopies, type PeerReport } from '@baton/shared/core/chain/retention/needed-blocks'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { newestSet } from '@baton/shared/formats/members/member-list'
@@ -120,9 +120,19 @@ export class Copies {
 
   /** RT7, RT10: whether a state in the place of this database would delete the last lasting copy of a block. */
   get hasLastCopy(): boolean {
-    const { first, height, archived, drops } = this.own
-    if (drops && this.#node.config.history.lastCopy === 'drop' && this.#node.config.archive === null) return false
-    return atStake({ from: first, to: height }, [archived, ...this.#known.others.flatMap(lastingIn)]).length > 0
+    const { first, height, archived } = this.own
+    return this.#lastCopies({ from: first, to: height }, [archived]).length > 0
+  }
+
+  /** RT10: the blocks of an earlier database that have no other lasting copy. */
+  onlyIn(aside: Span): readonly Span[] {
+    return this.#lastCopies(aside, lastingIn(this.own))
+  }
+
+  #lastCopies(going: Span, staying: readonly (Span | null)[]): readonly Span[] {
+    const { retention, history, archive } = this.#node.config
+    if (retention !== null && history.lastCopy === 'drop' && archive === null) return []
+    return atStake(going, [...staying, ...this.#known.others.flatMap(lastingIn)])
   }
 
   /** RT7. */

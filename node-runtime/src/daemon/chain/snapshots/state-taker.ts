@@ -3,7 +3,6 @@
  * network has certified the root of the state, the root proves the hashes of the fixed level, these prove the rows of the tree, and the leaves prove each entry.
  */
 
-import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HASH_BYTES } from '@baton/shared/base/codec/hash-bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -35,12 +34,13 @@ import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
 import type { Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
-import { isRebuilt, keepDatabaseAside, repairedAt, requireRoomAside, wrongDatabases } from '../../store/set-aside.ts'
+import { isRebuilt, keepDatabaseAside, repairedAt, requireRoomAside, settleAsides } from '../../store/set-aside.ts'
 import { deleteStateFile, StateFile } from '../../store/state-file.ts'
 import type { Copies } from '../retention/copies.ts'
 import { accepted } from './accepted.ts'
 import { tokensAfter } from './certified-tokens.ts'
 import { readEntries, readRows } from './page-rows.ts'
+import { watchEvidence } from './repair-evidence.ts'
 import { askResults } from './said-results.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
@@ -51,7 +51,7 @@ const SAMPLE = 16
 export interface StateTakerOptions {
   /** The new state is complete: the node starts again with it. */
   readonly restart: () => void
-  readonly copies: Pick<Copies, 'own' | 'mayGiveUpBlocks' | 'hasLastCopy' | 'hasDropped'>
+  readonly copies: Pick<Copies, 'own' | 'mayGiveUpBlocks' | 'hasLastCopy' | 'onlyIn' | 'hasDropped'>
   /** Fewer missing blocks are fetched one by one. Default: LIMITS.stateAheadMin. */
   readonly aheadMin?: number
 }
@@ -88,11 +88,8 @@ export class StateTaker {
     this.#aheadMin = aheadMin
     this.#sources = new Sources(node, PAUSES)
     node.job({ everyMs: LOOK_MS, firstMs: 0 }, () => this.#look())
-    const evidence = wrongDatabases(node.config.dataFolder)
-    node.alert('state-repaired', () => {
-      const left = evidence.filter((path) => existsSync(path)).join(', ')
-      return left === '' ? null : `this node has repaired a wrong result. Check its host, then delete ${left}`
-    })
+    settleAsides(node.config.dataFolder)
+    watchEvidence(node, copies)
   }
 
   /** Deletes the file that a crash has left. */
@@ -106,9 +103,13 @@ export class StateTaker {
     const { state, clock, config } = this.#node
     const differsAgain = this.#differsAgain()
     const moment = { now: clock.now(), wallClock: clock.wallNow() }
-    const isRepair = !differsAgain && selfRepair(state(), moment, () => repairedAt(config.dataFolder)) === 'now'
+    const isFarBehind = beyondMin >= 0 && beyondMin >= this.#cost()
+    const lastRepair = () => repairedAt(config.dataFolder)
+    const isRepair = !differsAgain && selfRepair(state(), moment, lastRepair, isFarBehind) === 'now'
     const isOnlyWay = isStranded || differsAgain || isRepair
-    const isWorthTaking = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
+    // GU8: for a node with a wrong result, every copy is a repair.
+    const isWrong = state().results.differing?.ofResultSince !== undefined
+    const isWorthTaking = isOnlyWay || (isFarBehind && !isWrong && this.#copies.mayGiveUpBlocks)
     const isDue = isWorthTaking && !mayHaveToRecover(this.#node.state().election)
     if (!isDue) this.#node.work.note('snapshot', null)
     const peer = isDue ? this.#sources.next() : undefined
@@ -160,8 +161,6 @@ export class StateTaker {
     const state = this.#node.state()
     // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
     if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
-    // GU8: a node with a wrong result does not get round that rule by falling behind.
-    if (state.results.differing?.ofResultSince !== undefined) return 0
     return Math.max(0, ...this.#heights().values(), state.log.catchUp?.target ?? 0) - state.chain.tip.height
   }
 
@@ -197,9 +196,9 @@ export class StateTaker {
       file.close()
       file = null
       if (jobs.isStopped) return false
-      // What the peers keep may have changed meanwhile.
-      if (this.#mustKeepBlocks(isStranded)) this.#keepOwnBlocks()
       if (isRepair) keepDatabaseAside(folder, new Date(), true)
+      // What the peers keep may have changed meanwhile.
+      else if (this.#mustKeepBlocks(isStranded)) this.#keepOwnBlocks()
       carried.missedBlocks = Math.max(0, state().chain.tip.height + this.#lacks() - height)
       this.#restart()
       return true
