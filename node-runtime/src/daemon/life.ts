@@ -111,6 +111,7 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
       if (stopping === null) parts.engine.leave()
       if (stopping === null && isLeading(node.state())) await cleanStop(node)
       await node.driver.committed
+      if (stopping === null) parts.later.noteStop()
       await stopOnce()
     },
     stop: () => stopOnce(),

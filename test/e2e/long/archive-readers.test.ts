@@ -1,7 +1,7 @@
 /** One node that keeps seconds of blocks, and answers from its archive: its readers, its sealed records and its backups. */
 import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { appendFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import * as library from '../../../node-runtime/src/client/index.ts'
@@ -156,7 +156,7 @@ test('[BK9, BK10] backups rotate and pass a pipe, and the node warns of an old o
   expect(() => piped('head -c 1')).toThrow(/standard output cannot be written/)
 }, 180_000)
 
-test('[AR8, AR9] a node whose archive hangs goes on writing, says so, and stops', async () => {
+test('[AR8, AR9] a node whose archive hangs goes on writing, says so, stops, and starts again', async () => {
   const put = async () =>
     client.execute(await library.generateKeyPair(), { kind: 'put', key: `last/${randomUUID()}`, value: '' })
   const { height } = await put()
@@ -172,4 +172,8 @@ test('[AR8, AR9] a node whose archive hangs goes on writing, says so, and stops'
   expect((await network.status(NODE))?.blocks?.first).toBeLessThanOrEqual(later.height)
   network.signal(NODE, 'SIGTERM')
   expect(await network.ended(NODE)).toBe('exit status 0')
+  expect(existsSync(join(network.node(NODE).files.dataFolder, 'last-stop.json'))).toBe(true)
+  network.start(NODE)
+  await network.whole()
+  await put()
 }, 180_000)

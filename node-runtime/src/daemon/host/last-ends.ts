@@ -1,4 +1,4 @@
-/** HO6: what a process leaves for the next one about a hang, a failed start, or a call that may end it. A disk that refuses these files ends no node. */
+/** HO6: what a process leaves for the next one about a hang, a failed start, a clean stop, or a call that may end it. A disk that refuses these files ends no node. */
 
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
@@ -11,6 +11,7 @@ const CALL_FILE = 'module-call.json'
 const DEATHS_FILE = 'module-deaths.json'
 const HANG_FILE = 'last-hang.json'
 const FAILED_START_FILE = 'failed-start.json'
+const STOP_FILE = 'last-stop.json'
 const DEATHS_KEPT = 64
 
 export type ModuleDeath = Death & { readonly module: string }
@@ -71,6 +72,16 @@ export function forgetFailedStart(folder: string): void {
 
 export function lastFailedStart(folder: string): FailedStart | undefined {
   return read<FailedStart>(join(folder, FAILED_START_FILE))[0]
+}
+
+export function noteCleanStop(folder: string, at: number): void {
+  write(join(folder, STOP_FILE), { at })
+}
+
+/** When the last process stopped cleanly; 0 if it did not. A snapshot of a running node has no such note. */
+export function takeCleanStop(folder: string): number {
+  const [stop] = read<{ readonly at: number }>(join(folder, STOP_FILE))
+  return stop !== undefined && write(join(folder, STOP_FILE), null) ? stop.at : 0
 }
 
 function read<Content>(file: string): readonly Content[] {

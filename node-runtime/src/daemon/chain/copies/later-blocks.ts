@@ -9,6 +9,7 @@ import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
 import { judgeBlocks } from '@baton/shared/core/node/inbox/verdicts'
 import { onlyLogged } from '@baton/shared/core/node/peers/later-copies'
 import { isGivenUp, isLeading, tipHeight } from '@baton/shared/core/node/state'
+import { noteCleanStop, takeCleanStop } from '../../host/last-ends.ts'
 import type { Node } from '../../node.ts'
 import type { Reason } from '../../status/health.ts'
 import { isOwnArchive } from '../archive/identity.ts'
@@ -19,6 +20,8 @@ import { type Found, findLater, whyOf } from './places.ts'
 
 /** AR8: a start waits so long for the names in a folder, and for the check of later files. */
 const START_MS = { list: 2_000, all: 10_000 }
+/** A node that has just stopped cleanly has its newest disk. It waits no longer than its API takes to open. */
+const RESTART = { withinMs: 60_000, listMs: 200 }
 const LOOK_MS = 3_000
 const LIST_MS = 10_000
 /** The peers have so long to give the next block. */
@@ -56,8 +59,21 @@ export class LaterBlocks {
 
   /** Before the machine starts. */
   async start(): Promise<void> {
-    await Promise.race([this.#look(START_MS.list), sleep(START_MS.all, null, { ref: false })])
+    const { config, clock, state } = this.#node
+    const downMs = clock.wallNow() - takeCleanStop(config.dataFolder)
+    const isRestart = downMs >= 0 && downMs < RESTART.withinMs && state().log.resync === null
+    await Promise.race([
+      this.#look(isRestart ? RESTART.listMs : START_MS.list),
+      sleep(START_MS.all, null, { ref: false }),
+    ])
     this.#moved = { tip: this.#tip, at: this.#node.clock.now() }
+  }
+
+  /** After a clean stop. The next start waits for the folders if one is known to have later blocks. */
+  noteStop(): void {
+    const { config, clock } = this.#node
+    if (this.#found.every(({ heights }) => (heights?.to ?? 0) <= this.#tip))
+      noteCleanStop(config.dataFolder, clock.wallNow())
   }
 
   get forks(): readonly Copy[] {
@@ -98,7 +114,7 @@ export class LaterBlocks {
     const { config, state, enqueue } = this.#node
     const own = this.#since === 0 ? undefined : config.archive?.folder
     if (own !== undefined)
-      this.#knownArchive ??= inTurn(() => isOwnArchive(own, config.dataFolder), listMs).catch(() => false)
+      this.#knownArchive ??= inTurn(() => isOwnArchive(own, config.dataFolder), LIST_MS).catch(() => false)
     const isKnownArchive = async (path: string) => path === own && (await this.#knownArchive) === true
     const found = await findLater({ ...this.#node, since: this.#since, listMs, isKnownArchive })
     // A place that has fallen silent still has what it has shown.
