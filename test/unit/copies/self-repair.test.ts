@@ -101,8 +101,9 @@ test.each([
   vi.useFakeTimers()
   node.jobs.start()
   vi.advanceTimersByTime(1)
+  const asks = taker.isTaking
   vi.useRealTimers()
-  expect(taker.isTaking).toBe(isTaking)
+  expect(asks).toBe(isTaking)
 })
 
 test.each<[string, Alter | undefined, number, RegExp]>([

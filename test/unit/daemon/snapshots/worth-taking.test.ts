@@ -95,6 +95,27 @@ test('[RT7, DG4] a node that can only go on with a state asks for it every ten s
   expect(note).toHaveBeenLastCalledWith('snapshot', 'c1-1: it gives no state: see its log')
 })
 
+test('[GU5, LE20] peers that give no proof of a state keep a node from fetching blocks for 15 s in all', async () => {
+  const chain = { tree: createStateTree(sha256, 256), tip: { height: 0 } } as ChainState
+  const ask = vi.fn(() => new Promise((_, fail) => setTimeout(fail, LIMITS.stateProofMs, new Error('no proof'))))
+  const node = testNode({
+    config: { dataFolder: folder },
+    state: () => stateOf(chain, MIN),
+    store: { bucketLeaves: () => null },
+    links: () => ({ open: () => ['c2-1', 'c3-1', 'c4-1'].map((node) => ({ node, protocol: 7, certificate: {} })) }),
+    notices: {},
+  })
+  const taker = new StateTaker(node, { ask } as never, { restart() {}, copies: KEEPS_ALL })
+  startJobs(node)
+  let withoutBlocks = 0
+  for (let second = 0; second < 100; second++) {
+    await vi.advanceTimersByTimeAsync(1_000)
+    withoutBlocks += Number(taker.isTaking)
+  }
+  expect(ask).toHaveBeenCalledTimes(4)
+  expect(withoutBlocks).toBe(14)
+})
+
 test('[RT7, RG6] an ordinary node with a log takes a state beside a master, also a stalled one, but not while it waits to recover', () => {
   const world = smallWorld({ clusters: 4, nodes: 3 })
   const electionOf = (node: string) => world.host(node).state.election

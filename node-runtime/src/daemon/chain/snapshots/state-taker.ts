@@ -57,6 +57,8 @@ export interface StateTakerOptions {
 }
 
 const LOOK_MS = 250
+/** Enough for one proof (RT8). The chain may wait for this node, and each peer without a proof could hold it up for `LIMITS.stateProofMs`. */
+const WITHOUT_BLOCKS_MS = 15_000
 /** Each attempt may cost the peer a pass over its whole state, and this node fetches blocks in between. */
 const PAUSES = { firstMs: 5_000, mostMs: 600_000 }
 /**
@@ -72,8 +74,9 @@ export class StateTaker {
   readonly #questions: StateQuestions
   readonly #restart: () => void
   readonly #aheadMin: number
-  /** While it is set, the node asks for no blocks. */
-  isTaking = false
+  #phase: 'idle' | 'asking' | 'copying' = 'idle'
+  /** When the first peer was asked for the state that is due. */
+  #askedAt: number | null = null
   readonly #sources: Sources
   readonly #copies: StateTakerOptions['copies']
   /** Since when peers have been ahead of this height. */
@@ -90,6 +93,12 @@ export class StateTaker {
     node.job({ everyMs: LOOK_MS, firstMs: 0 }, () => this.#look())
     settleAsides(node.config.dataFolder)
     watchEvidence(node, copies)
+  }
+
+  /** Meanwhile the node asks for no blocks. */
+  get isTaking(): boolean {
+    if (this.#phase !== 'asking') return this.#phase === 'copying'
+    return this.#node.clock.now() - this.#askedAt! < WITHOUT_BLOCKS_MS
   }
 
   /** Deletes the file that a crash has left. */
@@ -112,6 +121,7 @@ export class StateTaker {
     const isWorthTaking = isOnlyWay || (isFarBehind && !isWrong && this.#copies.mayGiveUpBlocks)
     const isDue = isWorthTaking && !mayHaveToRecover(this.#node.state().election)
     if (!isDue) this.#node.work.note('snapshot', null)
+    if (!isDue) this.#askedAt = null
     const peer = isDue ? this.#sources.next() : undefined
     if (peer === undefined) return LOOK_MS
     return this.#takeFrom(peer, { isOnlyWay, isStranded, isRepair }).then((isTaken) => (isTaken ? 'rest' : 0))
@@ -174,7 +184,8 @@ export class StateTaker {
     const began = performance.now()
     const failed = (why: string) =>
       this.#sources.failed(peer, why, isOnlyWay ? pausesIfOnlyWay(performance.now() - began) : PAUSES)
-    this.isTaking = true
+    this.#phase = 'asking'
+    this.#askedAt ??= this.#node.clock.now()
     let file: StateFile | null = null
     try {
       if (isRepair || this.#mustKeepBlocks(isStranded)) requireRoomAside(folder)
@@ -184,6 +195,7 @@ export class StateTaker {
         if (isStranded || isRepair) work.note('snapshot', this.#sources.obstacle)
         return false
       }
+      this.#phase = 'copying'
       work.note('snapshot', null)
       const { height } = head.parts
       const taking = `this node takes the state of height ${height} from ${peer}, and fetches no blocks meanwhile`
@@ -211,7 +223,7 @@ export class StateTaker {
       return false
     } finally {
       file?.close()
-      this.isTaking = false
+      this.#phase = 'idle'
     }
   }
 
