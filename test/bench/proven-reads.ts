@@ -6,6 +6,7 @@ import { withNetwork } from './bench-network.ts'
 import { type Summary, summarize } from './statistics.ts'
 
 export interface ProvenReadFigures {
+  readonly writeMs: Summary
   readonly afterWriteMs: Summary
   readonly laterMs: Summary
   /** Of the whole measurement. */
@@ -19,12 +20,15 @@ export function measureProvenReads(runs: number): Promise<ProvenReadFigures> {
     const { genesis, nodes } = network.files
     const client = new BatonClient({ urls: nodes.map(({ apiAddress }) => apiAddress), genesis })
     const pair = await generateKeyPair()
+    const writes: number[] = []
     const afterWrite: number[] = []
     const later: number[] = []
     try {
       const first = (await client.status()).height
       for (let run = 0; run < runs; run++) {
+        const sent = nowMs()
         const { height } = await client.execute(pair, { kind: 'put', key: 'bench/read', value: String(run) })
+        writes.push(nowMs() - sent)
         for (let read = 0; read <= LATER_READS; read++) {
           const began = nowMs()
           await client.provenQuery('record/bench/read', { minHeight: height })
@@ -33,7 +37,12 @@ export function measureProvenReads(runs: number): Promise<ProvenReadFigures> {
         }
       }
       const blocksPerWrite = ((await client.status()).height - first) / runs
-      return { afterWriteMs: summarize(afterWrite), laterMs: summarize(later), blocksPerWrite }
+      return {
+        writeMs: summarize(writes),
+        afterWriteMs: summarize(afterWrite),
+        laterMs: summarize(later),
+        blocksPerWrite,
+      }
     } finally {
       await client.close()
     }

@@ -274,9 +274,10 @@ export function narrowLinkRows(figures: NarrowLinkFigures): Row[] {
   ]
 }
 
-export function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: ProvenReadFigures): Row[] {
+export function provenReadRows({ writeMs, afterWriteMs, laterMs, blocksPerWrite }: ProvenReadFigures): Row[] {
   return [
     plain('proven read right after a write: median, longest', `${afterWriteMs.median} ms, ${afterWriteMs.max} ms`),
+    plain('… ÷ the median wait of a write', `${round(afterWriteMs.median / writeMs.median, 2)} (${writeMs.median} ms)`),
     plain('… later, on the idle chain', `${laterMs.median} ms, ${laterMs.max} ms`),
     plain('… blocks for each write, with all these reads', String(round(blocksPerWrite, 2))),
   ]

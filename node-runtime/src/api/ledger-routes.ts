@@ -87,7 +87,7 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
   get('GET /v1/blocks/summaries', summariesAnswer)
   get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
   get('GET /v1/blocks/:height', (reading, { height }) => blockAnswer(reading, height))
-  get('GET /v1/blocks/:height/header', ({ chain, read }, { height }) => read(() => headerAnswer(chain, height)))
+  get('GET /v1/blocks/:height/header', (reading, { height }) => awaitedHeader(reading, height))
   get('GET /v1/members', ({ chain, read }) => read((tip) => answerOf(() => chain.members(tip))))
   get('GET /v1/members/proofs', ({ chain, read }, { after }) => read(() => answerOf(() => chain.changeProofs(after))))
   app.get('/v1/query', async ({ req: request, env }) => {
@@ -283,6 +283,16 @@ function* answerOf(find: () => unknown): LongWork<Answer> {
   const found = find()
   yield
   return answerJson(200, found)
+}
+
+/** LE33: whoever asks for the header of the next block waits for a proof. */
+async function awaitedHeader({ mainThread, chain, source, read }: Reading, height: Height): Promise<Answer> {
+  const answer = await read(function* (tip) {
+    return height === tip + 1 ? null : yield* headerAnswer(chain, height)
+  })
+  if (answer !== null) return answer
+  await mainThread.awaitBlock(source, height)
+  return read(() => headerAnswer(chain, height))
 }
 
 function* headerAnswer(chain: ChainService, height: Height): LongWork<Answer> {

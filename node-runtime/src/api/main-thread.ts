@@ -35,6 +35,7 @@ export function mainThreadOf(
     votesAt: (source: string, heights: readonly Height[]) =>
       inSlice(source, () => heights.map((height) => service.votesAt(height))),
     waits: (source: string, id: Hash) => inSlice(source, () => transactions.waits(id)),
+    awaitBlock: (source: string, height: Height) => inSlice(source, () => service.awaitBlock(height)),
     async query(source: string, path: string, known: KnownProofs) {
       const answer = answerFor(known, await slices.run(source, service.query(path)))
       const stale = service.stale()

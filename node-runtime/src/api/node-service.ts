@@ -453,6 +453,8 @@ export interface NodeService {
   masters(): MastersAnswer
   /** The last executed height. From this call on, `ChainService` has everything up to it. */
   readableTip(): Height
+  /** LE33: if this block would certify the last transactions, asks the masters for it, and waits a moment for it. */
+  awaitBlock(height: Height): Promise<void>
   /** @throws BatonError BAD_REQUEST for a path the application does not know */
   query(path: string): LongWork<QueryAnswer>
   status(): NodeStatus

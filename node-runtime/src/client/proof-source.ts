@@ -46,6 +46,7 @@ export const SEARCH_RETRY_MS = 2_000
 
 /** An empty block has no results to wait for. */
 const uncertifiedSchema = z.object({
+  height: z.int().optional(),
   evidence: z.object({ next: z.null() }),
   transactions: z.array(z.unknown()).min(1).optional(),
 })
@@ -63,10 +64,13 @@ export function nodeSource(node: AskedNode): ProofSource {
   }
 
   async function certified(path: string): Promise<unknown> {
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       const answer = await get(path)
-      if (!uncertifiedSchema.safeParse(answer).success) return answer
-      await awaitBlock()
+      const uncertified = uncertifiedSchema.safeParse(answer).data
+      if (uncertified === undefined) return answer
+      // LE33: the request for the next header brings that block about. Only once, because a node may show it and still certify nothing.
+      if (isFirst && uncertified.height !== undefined) await header(uncertified.height + 1)
+      else await awaitBlock()
     }
   }
 

@@ -66,6 +66,8 @@ export const LIMITS = {
   proofFileBytes: 64 * 1024 * 1024,
   /** An empty block follows a change of the state after this time, if no other block does (LE33). */
   certifyAfterMs: 1_000 as Ms,
+  /** A request for the header of that block waits at most so long for it. */
+  readerHoldMs: 500 as Ms,
   /** Decoded blocks that a node caches to prove their transactions. */
   provenBlocks: 4,
   /** Blocks in one page, and the transactions and bytes after which it ends early. */

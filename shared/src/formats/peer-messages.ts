@@ -195,7 +195,7 @@ export interface EpochAck {
   readonly token: Token
   readonly height: number
 }
-/** RC2: asks for a proposal, if necessary an empty one, so that an idle chain reaches the height at which a recovering master may vote. */
+/** Asks for a proposal, if necessary an empty one: for a recovering master (RC2), or for a reader (LE33). Programs before 0.6.0 ignore the second. */
 export interface WantBlock {
   readonly t: 'wantBlock'
   readonly height: number

@@ -139,7 +139,13 @@ function* tasks(
       ailing: staying?.ailments !== undefined,
       ...wanted,
     }
-    const drawn = { ...specOf(FIRST_SEED + n, overrides), ...staying, ...restoring, ...(by && { goesOn: true }) }
+    const drawn = {
+      ...specOf(FIRST_SEED + n, overrides),
+      hasReaders: false,
+      ...staying,
+      ...restoring,
+      ...(by && { goesOn: true }),
+    }
     const nodes = { nodes: Math.max(3, drawn.nodes), majorities: drawn.clusters }
     yield { spec: ofArbiterNodes ? { ...drawn, ...nodes } : drawn, twice: false, failsQuietly: true }
   }

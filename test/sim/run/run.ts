@@ -138,6 +138,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     world.vote()
     if (spec.givesUp === undefined) areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
     clients.start()
+    if (spec.hasReaders === true) clients.read(new Random(seed * 16 + 15))
     if (spec.rules4 === true && spec.givesUp === undefined) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     engines?.start()
     // SG9: a cluster that has never signed needs an operator after a lost log.

@@ -29,6 +29,8 @@ export interface RunSpec {
   readonly appendEntries: number
   /** Average time between two transactions. */
   readonly loadEveryMs: number
+  /** LE33: as often, a reader at some node asks for the next block. */
+  readonly hasReaders?: boolean
   /** Machine clocks differ by up to this much. */
   readonly clockPpm: number
   /** Virtual time before the first fault, and duration of the safety mode. */
@@ -114,7 +116,7 @@ const CALM = [20, 500, 3_000] as const
 
 export function drawSpec(seed: number): RunSpec {
   const spec = drawAimed(seed)
-  return { ...spec, ...drawRetention(spec) }
+  return { ...spec, ...drawRetention(spec), ...(seed % 4 === 0 && { hasReaders: true }) }
 }
 
 /** Every third seed aims at restarts and old disks. */

@@ -1,6 +1,6 @@
 /** Clients that submit transactions all the time, and ask again for those without an answer. */
 
-import type { Hash } from '@baton/shared/base/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Random } from './random.ts'
 import type { World } from './world.ts'
@@ -29,6 +29,13 @@ export class Clients {
     if (this.#submitting && this.#unanswered.size < UNANSWERED_MAX) this.#submit()
     const pause = this.#submitting ? this.#random.between(0, 2) * this.#everyMs : 100
     this.#world.after(pause, () => this.start())
+  }
+
+  /** As often as clients submit, a reader at some node waits for the next block. */
+  read(random: Random): void {
+    const host = random.pick([...this.#world.hosts.values()])
+    if (host.alive) host.feed({ kind: 'reader', height: (host.state.chain.tip.height + 1) as Height })
+    if (this.#submitting) this.#world.after(random.between(0, 2) * this.#everyMs, () => this.read(random))
   }
 
   /** Submits no new transactions. Those without an answer are still asked for. */

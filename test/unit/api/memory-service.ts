@@ -89,6 +89,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       return []
     },
     readableTip: () => chain.length as Height,
+    awaitBlock: async () => undefined,
     *block(height) {
       yield
       const proven = chain[height - 1]

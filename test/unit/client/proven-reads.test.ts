@@ -74,6 +74,20 @@ describe('queries', () => {
     expect({ height, time }).toEqual({ height: 6, time: (await ask('blocks/latest')).header.time })
   })
 
+  test('[LE33] a read right after a write asks for the next block, and needs no second try', async () => {
+    const own = await ownNode()
+    own.readers.areHeard = true
+    await own.decide(put('v'))
+    expect(await own.read((client) => client.provenQuery('record/k'))).toMatchObject({
+      height: 2,
+      value: { value: 'v' },
+    })
+    const [id] = await own.decide(put('w'))
+    expect(await own.read((client) => client.proof({ transaction: id! }))).toMatchObject({
+      shows: { receipt: { ok: true } },
+    })
+  })
+
   test('[API21] a true answer that is old is refused by height, by age, and after a newer one', async () => {
     const own = await ownNode()
     await own.decide(put('old'))

@@ -88,11 +88,13 @@ export async function provingNode(
   const index = new TransactionIndex({ folder, reader: store, ...UNWATCHED, log: { warn: () => {} } })
   index.start()
   const memory = createMemoryService()
+  const readers = { areHeard: false }
   const api = await startApi(
     {
       ...memory,
       ...chainService(store, storedBlocksOf(store, chain.members), () => chain.members, index),
       readableTip: () => chain.tip.height,
+      awaitBlock: async () => void (readers.areHeard && (await decideBlock([]))),
       status: () => ({ ...memory.status(), ...signer, height: chain.tip.height, rules: RULES }),
       /** In a block of its own, which an empty one certifies. */
       submit(bytes) {
@@ -131,6 +133,8 @@ export async function provingNode(
     folder,
     url,
     liar,
+    /** Whether a request for the next header brings that block about. */
+    readers,
     /** Decides a block with these transactions, and returns their ids. */
     async decide(...all: readonly Signed[]): Promise<Hash[]> {
       const transactions = []

@@ -30,6 +30,7 @@ import type { Greetings } from '../links/greetings.ts'
 import type { Node } from '../node.ts'
 import { type HeardLinks, whyStale } from './cut-off.ts'
 import { healthOf, quarantineOf, syncSetOf, validatorHealth } from './health.ts'
+import { holdReaders } from './held-readers.ts'
 import { membersStatus } from './members.ts'
 import { nodeOverview } from './node-overview.ts'
 import { whyNotReady } from './readiness.ts'
@@ -137,6 +138,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
         newestLines(notices.continuations()),
       ),
     readableTip: () => tipHeight(state()),
+    awaitBlock: holdReaders(host),
     *query(path) {
       try {
         const application: MaybeBounded = applications.next(state().chain)

@@ -199,6 +199,8 @@ export type NodeInput =
     }
   /** Transactions wait to be decided. */
   | { readonly kind: 'work' }
+  /** LE33: a client of this node waits for the block of this height. */
+  | { readonly kind: 'reader'; readonly height: Height }
   | { readonly kind: 'signed'; readonly token: Token; readonly signed: SignedAct }
   /** SG1: the engine of this node asks for a signature. Answered by `signature` or `notSigned`, or by the end of the mastership. */
   | { readonly kind: 'signRequest'; readonly request: number; readonly ask: SignRequest }

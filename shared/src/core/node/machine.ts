@@ -24,6 +24,7 @@ import {
   startHeight,
   suspectCluster,
 } from './heights/height.ts'
+import { askForBlock } from './heights/readers.ts'
 import { fetchIfBehind, repairHeight } from './heights/repair.ts'
 import { noteLateness } from './heights/round-time.ts'
 import { postponesTimer, takePaused } from './heights/slices.ts'
@@ -151,6 +152,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'work':
       noteWork(step)
+      return
+    case 'reader':
+      askForBlock(step, input.height)
       return
     case 'signed':
       if (!isLeading(step.state) || compareTokens(input.token, step.state.guard.token) !== 0) return

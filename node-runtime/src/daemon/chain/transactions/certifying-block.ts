@@ -1,6 +1,6 @@
 /**
- * LE33: only the next block certifies a result. So when no transaction follows a change, the masters decide one empty block soon, and readers need not
- * wait for the heartbeat block. Readers have no say in this, and cannot cause blocks.
+ * LE33: only the next block certifies a result. So when no transaction follows a change, the masters decide one empty block soon, and later readers need not
+ * wait. A reader that comes earlier asks for that block itself (`core/node/heights/readers.ts`).
  */
 import { LIMITS } from '@baton/shared/base/limits'
 

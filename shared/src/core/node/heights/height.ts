@@ -37,6 +37,7 @@ import { underLoadMs } from '../under-load.ts'
 import { hasLeft, isVoter, mayVoteAt, membersNow, setNow, votersNow } from '../voters.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
 import { noteActing, noteLeaderless } from './lost-turns.ts'
+import { beginIfAwaited, noteAwaited } from './readers.ts'
 import { runConsensus } from './run-consensus.ts'
 import { PAUSED, runSlice } from './slices.ts'
 import { type Building, NO_ROUND_TIME, type Trying } from './types.ts'
@@ -80,6 +81,7 @@ export function startHeight(step: CurrentStep): void {
   setTimer(step, 'repair', repairMs(state, 'repair'))
   step.send.push({ kind: 'heightStarted', height })
   replayEarly(step, height)
+  beginIfAwaited(step)
   // During a catch-up, messages of this height may have been too far ahead to be kept.
   if (height - 1 <= state.log.fetchedUpTo) wantCurrentHeight(step)
 }
@@ -406,13 +408,13 @@ export function suspectCluster(step: CurrentStep, cluster: ClusterId): void {
   if (step.state.consensus.kind === 'running') runConsensus(step, { kind: 'suspectProposer', cluster })
 }
 
-/** RC2: only a recovering master may ask for a block when no transaction waits. */
+/** RC2: only a recovering master may ask for any number of empty blocks. Other nodes ask for their readers (LE33). */
 export function receiveWantBlock(step: CurrentStep, from: NodeId, height: number): void {
   const { peers } = step.state
   const cluster = peers.links.get(from)
   const mastership = cluster === undefined ? undefined : peers.masterships.get(cluster)
-  if (mastership?.node !== from || !mastership.recovering) return
-  if (height === tipHeight(step.state) + 1) beginRound(step)
+  if (mastership?.node !== from || !mastership.recovering) noteAwaited(step, height)
+  else if (height === tipHeight(step.state) + 1) beginRound(step)
 }
 
 /** The mempool has transactions. */

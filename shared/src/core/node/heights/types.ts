@@ -66,6 +66,8 @@ export interface HeightsState {
   readonly trial: Trial | null
   /** Transactions have arrived during a round, and after this master last began to build a block. */
   readonly hasBacklog: boolean
+  /** LE33: the highest block for which a reader has asked. */
+  readonly awaited: number
   /** When the current height began on this master. */
   readonly heightSince: Instant
   /** When its current round began; null while it waits for work. */
@@ -90,6 +92,7 @@ export function blankHeights(now: Instant): HeightsState {
     paused: null,
     trial: null,
     hasBacklog: false,
+    awaited: 0,
     heightSince: now,
     roundSince: null,
     roundTime: NO_ROUND_TIME,

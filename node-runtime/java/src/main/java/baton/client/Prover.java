@@ -78,10 +78,18 @@ final class Prover {
     }
   }
 
+  /** The request for the next header brings that block about. Only once, because a node may show it and still certify nothing. */
+  private void awaitBlockAfter(long height, int tries) {
+    if (tries == 0) header(height + 1);
+    else source.awaitBlock();
+  }
+
   Transaction transaction(String id) {
     if (executed.containsKey(id)) return executed.get(id);
     Value answer = source.get("/v1/transactions/" + id);
-    for (; answer.get("evidence").get("next").isNull(); answer = source.get("/v1/transactions/" + id)) source.awaitBlock();
+    for (int tries = 0; answer.get("evidence").get("next").isNull(); answer = source.get("/v1/transactions/" + id)) {
+      awaitBlockAfter(answer.get("height").count(), tries++);
+    }
     Header block = trust.verify(answer.get("evidence").get("block"));
     Transaction transaction = included(trust.genesis, block, trust.verify(answer.get("evidence").get("next")), answer);
     require(transaction.id().equals(id), "the answer has another transaction");
@@ -99,7 +107,7 @@ final class Prover {
   }
 
   Block block(long height) {
-    for (; ; source.awaitBlock()) {
+    for (int tries = 0; ; awaitBlockAfter(height, tries++)) {
       Block block = blockIn(source.get("/v1/blocks/" + height), height);
       if (block != null) return block;
     }
