@@ -11,7 +11,7 @@ import { RELEASES } from '../../support/released/releases.ts'
 
 let network: E2eNetwork
 beforeAll(async () => {
-  network = await E2eNetwork.start({ clusters: [2], preset: 'metro' })
+  network = await E2eNetwork.start({ clusters: [3], preset: 'metro' })
 })
 afterAll(() => network?.stop())
 
@@ -69,9 +69,10 @@ test.each(PROGRAMS)(
   },
 )
 
-test('[API15] the library of 0.2.0 searches a standby that has not begun its index', async () => {
+test('[API15] the library of 0.2.0 searches an ordinary node that has not begun its index', async () => {
   const { folder, files } = network
-  const { apiAddress, dataFolder } = files.nodes[1]!
+  const roles = await Promise.all(files.nodes.map(async ({ node }) => (await network.status(node))?.role))
+  const { apiAddress, dataFolder } = files.nodes[roles.lastIndexOf('ordinary')]!
   const master = network.client([files.nodes[0]!.node])
   const { id } = await master.execute(await generateKeyPair(), [{ kind: 'put', key: 'searched/1', value: '' }])
   await network.agreed()

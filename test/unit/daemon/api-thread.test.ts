@@ -60,7 +60,7 @@ async function running(
     memory: DEFAULT_LIMITS,
     founding: foundingMembers(world.genesis, GENESIS_HASH),
   }
-  const load = async () => ({ isBusy: false, room: null, isMaster: true })
+  const load = async () => ({ isBusy: false, room: null, isInSyncSet: true })
   const failed = Promise.withResolvers<unknown>()
   const calls = {
     ...mainThread,

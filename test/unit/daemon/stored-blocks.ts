@@ -13,7 +13,7 @@ export const UNWATCHED = {
   hash: sha256,
   note: ignore,
   failed: ignore,
-  load: async () => ({ isBusy: false, room: null, isMaster: false }),
+  load: async () => ({ isBusy: false, room: null, isInSyncSet: false }),
   onDemand: false,
 }
 

@@ -18,14 +18,14 @@ import { ALICE, BOB, bundle, CAROL, Ledger, mint, OWNER, put, signed, transfer }
 let folder: string
 let ledger: Ledger
 let room: DiskRoom | null
-let isMaster: boolean
+let isInSyncSet: boolean
 const [warn, note, failed] = [vi.fn(), vi.fn(), vi.fn()]
 const running: TransactionIndex[] = []
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-index-'))
   ledger = new Ledger()
   room = null
-  isMaster = false
+  isInSyncSet = false
   vi.clearAllMocks()
 })
 afterEach(() => {
@@ -44,7 +44,7 @@ function open(
     log: { warn },
     note,
     failed,
-    load: async () => ({ isBusy: false, room, isMaster }),
+    load: async () => ({ isBusy: false, room, isInSyncSet }),
     onDemand: false,
   }
   const index = new TransactionIndex({ ...ports, ...options })
@@ -106,8 +106,8 @@ test('[API15] a follower begins its index with its first search, and keeps it fr
   await expect.poll(() => note.mock.calls.length, { timeout: 10_000 }).toBeGreaterThan(0)
 })
 
-test('[API15] a master begins its index unasked', async () => {
-  isMaster = true
+test('[API15] a master or standby begins its index unasked', async () => {
+  isInSyncSet = true
   open(ledger, { onDemand: true })
   await expect.poll(() => readdirSync(folder)).toContain('index.db')
 })

@@ -301,7 +301,7 @@ test('[RT2] the index loses the parts of dropped blocks', SLOWLY, async () => {
     reader: store,
     hash: sha256,
     log: { warn() {} },
-    load: async () => ({ isBusy: false, room: null, isMaster: true }),
+    load: async () => ({ isBusy: false, room: null, isInSyncSet: true }),
     note() {},
     failed: (error) => void failures.push(error),
     onDemand: false,

@@ -87,7 +87,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
       return {
         isBusy: utilization > LIMITS.indexBusyPart,
         room: disk.room,
-        isMaster: state().election.role.kind === 'master',
+        isInSyncSet: state().election.role.kind === 'master' || status.isStandby(),
       }
     },
   }

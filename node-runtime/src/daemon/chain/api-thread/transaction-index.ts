@@ -42,7 +42,8 @@ export interface NodeLoad {
   readonly isBusy: boolean
   /** Of the folder's disk; null while it is not known. */
   readonly room: DiskRoom | null
-  readonly isMaster: boolean
+  /** The node is master, or a standby, which must serve the master's searches right after a failover. */
+  readonly isInSyncSet: boolean
 }
 
 export interface TransactionIndexPorts {
@@ -54,7 +55,7 @@ export interface TransactionIndexPorts {
   readonly note: NoteObstacle
   /** Gets every error of a read of the chain. */
   readonly failed: (error: unknown) => void
-  /** A node that has no index begins one only when it is master, or is asked to search. It answers no search from a half-built one. */
+  /** A node that has no index begins one only when it is in the sync set, or is asked to search. It answers no search from a half-built one. */
   readonly onDemand: boolean
   /** As for `openIndexFile`. */
   readonly pagesMax?: number
@@ -179,10 +180,10 @@ export class TransactionIndex {
   }
 
   async #advance(): Promise<Pause> {
-    const { isBusy, room, isMaster } = await this.#ports.load()
+    const { isBusy, room, isInSyncSet } = await this.#ports.load()
     if (this.#jobs.isStopped) return 'rest'
     this.#mayGrow = room === null || leavesRoom(room)
-    this.#isWanted ||= isMaster
+    this.#isWanted ||= isInSyncSet
     if (!this.#isWanted) return LIMITS.indexRetryMs
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
