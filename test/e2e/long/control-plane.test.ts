@@ -2,10 +2,22 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -24,6 +36,7 @@ const WRANGLER = join(ROOT, 'node_modules/wrangler/bin/wrangler.js')
 const BATON = batonScript()
 const SECRETS = ['--secrets-file', '../authority/secrets.key.json']
 const START_MS_MAX = 60_000
+const SOON = { timeout: START_MS_MAX, interval: 500 }
 const run = promisify(execFile)
 
 let folder: string
@@ -163,26 +176,21 @@ test('[LM2, LM3] with few open files, more unfinished and abandoned requests tha
   socket.close()
 })
 
-test('[RG14] on a full disk, `control-plane check` warns, and the reserve lets the control plane store a grant', async () => {
-  const own = join(folder, 'full')
+/** A control plane that has stored no grant yet. */
+async function onSmallDisk(name: string, env = process.env) {
+  const own = join(folder, name)
   const bytes = 32 * 2 ** 20
   onTestFinished(mountDisk(own, bytes))
   writeFileSync(join(own, 'genesis.json'), JSON.stringify(GENESIS))
   writeFileSync(join(own, 'authority.key.json'), await exportPrivateJwk(AUTHORITY), { mode: 0o600 })
   const address = `127.0.0.1:${await freePort()}`
   const url = `http://${address}`
-  start(
-    [BATON, 'control-plane', 'run', own, '--authority-key', join(own, 'authority.key.json'), '--listen', address],
-    folder,
-  )
-  const soon = { timeout: START_MS_MAX, interval: 500 }
+  const words = ['control-plane', 'run', own, '--authority-key', join(own, 'authority.key.json'), '--listen', address]
+  start([BATON, ...words], folder, env)
   const check = () => baton('control-plane', 'check', url, '--genesis', join(own, 'genesis.json'))
-  const reserve = () => statSync(join(own, 'data', RESERVE_FILE)).size
-  await expect.poll(check, soon).toMatchObject({ status: 0 })
-  await expect.poll(reserve, soon).toBe(bytes / 4)
-
-  expect(() => writeFileSync(join(own, 'other'), Buffer.alloc(bytes))).toThrow('ENOSPC')
-  await expect.poll(check, soon).toMatchObject({ output: expect.stringMatching(/WRONG +disk/) })
+  const reserve = () => statSync(join(own, 'data', RESERVE_FILE)).size / (bytes / 4)
+  await expect.poll(check, SOON).toMatchObject({ status: 0 })
+  await expect.poll(reserve, SOON).toBe(1)
   const registry = async () => {
     // As a node does, it tries again.
     void openSession(url, C1).then(
@@ -191,12 +199,39 @@ test('[RG14] on a full disk, `control-plane check` warns, and the reserve lets t
     )
     return (await fetch(`${url}/v1/networks/${NETWORK}/clusters/${C1}`)).json()
   }
-  await expect.poll(registry, soon).toMatchObject({ state: { epoch: 1 } })
-  expect(reserve()).toBeLessThan(bytes / 4)
-  rmSync(join(own, 'other'))
-  await expect.poll(reserve, soon).toBe(bytes / 4)
-  await expect.poll(check, soon).toMatchObject({ status: 0 })
-})
+  const other = join(own, 'other')
+  const fill = () => expect(() => appendFileSync(other, Buffer.alloc(bytes))).toThrow('ENOSPC')
+  const health = async () => (await fetch(`${url}/healthz`)).status
+  return { data: join(own, 'data'), check, reserve, registry, fill, health, free: () => rmSync(other) }
+}
+
+test('[RG14] while another program keeps filling the disk, `control-plane check` warns, and a grant is stored', async () => {
+  const { data, check, registry, fill, health } = await onSmallDisk('filled')
+  const owned = () => globSync(`${data}/**/*-wal`).map((path) => statSync(path).blocks * 512)
+  await expect.poll(() => Math.min(...owned()), SOON).toBeGreaterThanOrEqual(2 ** 20)
+  // Without its reserve, it has only its own space.
+  rmSync(join(data, RESERVE_FILE))
+  fill()
+  const filling = setInterval(fill, 100)
+  onTestFinished(() => clearInterval(filling))
+  await expect.poll(check, SOON).toMatchObject({ output: expect.stringMatching(/WRONG +disk/) })
+  // Longer than workerd keeps an idle object by default.
+  await sleep(15_000)
+  await expect.poll(registry, SOON).toMatchObject({ state: { epoch: 1 } })
+  expect(await health()).toBe(200)
+}, 240_000)
+
+test('[RG14] without space of its own, a control plane on a full disk is unhealthy, and stores a grant from its reserve', async () => {
+  const { check, reserve, registry, fill, health, free } = await onSmallDisk('full', { ...process.env, PATH: folder })
+  fill()
+  await expect.poll(health, SOON).toBe(507)
+  expect((await check()).output).toMatch(/disk of the control plane is full/)
+  await expect.poll(registry, SOON).toMatchObject({ state: { epoch: 1 } })
+  expect(reserve()).toBeLessThan(1)
+  free()
+  await expect.poll(reserve, SOON).toBe(1)
+  await expect.poll(check, SOON).toMatchObject({ status: 0 })
+}, 240_000)
 
 /** @returns the folder that `baton network init` wrote */
 async function network(members: number, name = `m${members}`): Promise<string> {
@@ -210,8 +245,8 @@ async function network(members: number, name = `m${members}`): Promise<string> {
   return out
 }
 
-function start(args: readonly string[], cwd: string): ChildProcess {
-  const child = spawn(process.execPath, args, { cwd, stdio: 'ignore' })
+function start(args: readonly string[], cwd: string, env = process.env): ChildProcess {
+  const child = spawn(process.execPath, args, { cwd, env, stdio: 'ignore' })
   started.push(child)
   return child
 }

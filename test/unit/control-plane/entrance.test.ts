@@ -31,6 +31,18 @@ async function open(clientAddressHeader: string | null = null): Promise<void> {
   entrance = await openEntrance({ listen, port: portOf(inner), tls: null, clientAddressHeader })
 }
 
+test('[RG14] while no decision can be stored, /healthz fails, and a failed request names the disk', async () => {
+  const disk = { low: 0, cannotStore: false }
+  const listen = { host: '127.0.0.1', port: 0 }
+  entrance = await openEntrance({ listen, port: portOf(inner), tls: null, clientAddressHeader: null, disk })
+  inner.prependListener('request', ({ url }, answer) => Object.assign(answer, url === '/fails' && { statusCode: 500 }))
+  const statuses = () => Promise.all(['/healthz', '/fails', '/works'].map(async (path) => (await ask(path)).status))
+  expect(await statuses()).toEqual([200, 500, 200])
+  disk.cannotStore = true
+  expect(await statuses()).toEqual([507, 507, 200])
+  expect((await ask('/fails')).body).toMatchObject({ error: 'STORAGE_FULL', message: expect.stringContaining('disk') })
+})
+
 async function ask(path: string, headers: Record<string, string> = {}): Promise<{ status: number; body: never }> {
   const asked = request({ port: portOf(entrance), path, headers })
   asked.end()

@@ -35,7 +35,7 @@ export interface EntranceOptions {
   readonly silentMs?: number
   /** LM2. Default: what the limit of open files allows. */
   readonly connections?: number
-  readonly disk?: { readonly low: number | null }
+  readonly disk?: { readonly low: number | null; readonly cannotStore: boolean }
   /** Called for each connection that is closed because there are too many. */
   readonly onCrowded?: (address: string) => void
 }
@@ -96,7 +96,10 @@ export async function openEntrance(options: EntranceOptions): Promise<Server> {
   async function pass(response: ServerResponse, read: () => Promise<Omit<Forwarded, 'path'>>): Promise<void> {
     try {
       const path = prepare(response.req, clientAddressHeader)
-      await forwarder.forward(response, { path, ...(await read()) })
+      const cause = options.disk?.cannotStore ? DISK_FULL : undefined
+      // RG14: a proxy then moves to the spare.
+      if (cause !== undefined && path.split('?')[0] === '/healthz') throw cause
+      await forwarder.forward(response, { path, cause, ...(await read()) })
     } catch (error) {
       refuse(response, error instanceof BatonError ? error : UNAVAILABLE)
     }
@@ -132,6 +135,14 @@ function lastAnswerTo(request: IncomingMessage): ServerResponse | null {
 const UNAVAILABLE = new BatonError('UNREACHABLE', 'the control plane does not answer', {
   remedy: 'retry in a few seconds; if this lasts, see the log of baton control-plane run',
 })
+
+const DISK_FULL = new BatonError(
+  'STORAGE_FULL',
+  'the disk of the control plane is full, so it cannot store a decision',
+  {
+    remedy: 'free space on the disk of its data folder, or let its address lead to a spare',
+  },
+)
 
 /** Removes what only the platform may say, and adds the client's address. Returns the path with its query. @throws BatonError BAD_REQUEST, NOT_FOUND */
 function prepare(request: IncomingMessage, clientAddressHeader: string | null): string {

@@ -11,6 +11,8 @@ export interface Forwarded {
   readonly body: Uint8Array
   /** Of a request for a WebSocket: the bytes behind its headers. */
   readonly head?: Buffer
+  /** Sent in place of an answer with the status 500, which names no cause. */
+  readonly cause?: Error | undefined
 }
 
 const ANSWER_MS_MAX = 60_000
@@ -33,7 +35,7 @@ export class Forwarder {
     this.#free = connections
   }
 
-  /** Resolves when workerd is done with the request, or the client has left before its turn. @throws Error when workerd does not answer */
+  /** Resolves when workerd is done with the request, or the client has left before its turn. @throws Error when workerd does not answer; `cause` */
   async forward(response: ServerResponse, forwarded: Forwarded): Promise<void> {
     if (!(await this.#takeTurn(response))) return
     try {
@@ -43,7 +45,7 @@ export class Forwarder {
     }
   }
 
-  #exchange(response: ServerResponse, { path, body, head }: Forwarded): Promise<void> {
+  #exchange(response: ServerResponse, { path, body, head, cause }: Forwarded): Promise<void> {
     const { method, socket: client } = response.req
     // With a length, even 0, workerd gives a GET a body.
     const length = body.length === 0 ? {} : { 'content-length': body.length }
@@ -54,8 +56,10 @@ export class Forwarder {
       const asked = send({ ...target, method, path, headers: { ...headers, ...own }, timeout: ANSWER_MS_MAX })
       asked.on('timeout', () => asked.destroy(new Error('no answer in time'))).on('error', reject)
       asked.once('response', (answer) => {
-        answer.on('error', reject).once('close', resolve)
-        passAnswer(answer, response)
+        const isReplaced = cause !== undefined && answer.statusCode === 500
+        answer.on('error', reject).once('close', () => (isReplaced ? reject(cause) : resolve()))
+        if (isReplaced) answer.resume()
+        else passAnswer(answer, response)
       })
       asked.once('upgrade', (answer, inner, first) => {
         inner.once('close', resolve)

@@ -13,6 +13,8 @@ export interface AuthorityWorker {
   /** Text of the authority's private JWK. */
   readonly authorityKeyJwk: string
   readonly alerts?: AlertTarget | undefined
+  /** RG14: an idle object stays in memory. Otherwise SQLite deletes its journal, and needs new space for the next decision. */
+  readonly keepsOpen?: boolean
   readonly onLog: (log: WorkerdStructuredLog) => void
 }
 
@@ -29,6 +31,7 @@ export const COMPATIBILITY_DATE = '2026-10-23'
 const DURABLE_OBJECT = { type: 'durable-object', storage: 'sqlite' } as const
 
 export function miniflareOptions(worker: AuthorityWorker): MiniflareOptions {
+  const object = { ...DURABLE_OBJECT, unsafePreventEviction: worker.keepsOpen === true }
   return {
     host: '127.0.0.1',
     port: worker.port,
@@ -52,7 +55,7 @@ export function miniflareOptions(worker: AuthorityWorker): MiniflareOptions {
             CLUSTER_AUTHORITY: { type: 'durable-object', worker: NAME, exportName: 'ClusterAuthority' },
             NETWORK_DIRECTORY: { type: 'durable-object', worker: NAME, exportName: 'NetworkDirectory' },
           },
-          exports: { ClusterAuthority: DURABLE_OBJECT, NetworkDirectory: DURABLE_OBJECT },
+          exports: { ClusterAuthority: object, NetworkDirectory: object },
         },
         dev: { cacheAPI: false },
       },

@@ -84,9 +84,10 @@ async function workerOptions(
     network,
     authorityKeyJwk,
     alerts,
+    keepsOpen: true,
     onLog: ({ level, message }: { readonly level: string; readonly message: string }) => {
       const write = level === 'error' ? log.error : level === 'warn' ? log.warn : log.info
-      disk.makeRoom()
+      disk.noteLine(message)
       write({ event: 'worker' }, message)
     },
   }
