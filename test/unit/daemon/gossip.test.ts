@@ -1,6 +1,5 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { PLAIN_DEMANDS } from '@baton/shared/core/chain/transactions/demands'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { Gossip, nextProposer } from '../../../node-runtime/src/daemon/chain/transactions/gossip.ts'
@@ -24,7 +23,7 @@ const ofBytes = (length: number, sender = 'a key') =>
 function gossiping(proposer: NodeId | null = SECOND) {
   const frames: string[] = []
   const sent: { to: NodeId; transactions: readonly Uint8Array[] }[] = []
-  const mempool = new Mempool({ ...PLAIN_DEMANDS, sharesOf: (key) => [key] })
+  const mempool = new Mempool()
   const next = { proposer, blockMs: 0 }
   const full = new Set<NodeId>()
   const gossip = new Gossip({
@@ -165,6 +164,16 @@ describe('under load', () => {
     const { bytes } = submit(100, 'another key')
     execute([], THIRD)
     expect(sentTo(THIRD)).toContain(bytes)
+  })
+
+  test('[FL6 LE32] a transaction that is larger than the room leaves it to those of other keys', () => {
+    const { submit, execute, sentTo } = loaded(0)
+    const large = [submit(BLOCK_BYTES + 1), submit(BLOCK_BYTES + 1), submit(BLOCK_BYTES + 1)]
+    const small = submit(100, 'another key')
+    execute([], THIRD)
+    expect(sentTo(THIRD).map(({ length }) => length)).toEqual(
+      [large[0]!, small, large[1]!].map(({ bytes }) => bytes.length),
+    )
   })
 
   test('[FL6] when no block comes in time, all masters get an equal part of a block, and no more', () => {

@@ -108,3 +108,32 @@ test('[LE32] each transaction gets into one block, and those of a key in their o
     { numRuns: 50, seed: seedOr(32) },
   )
 })
+
+test.each([16_000, 32_000])(
+  '[LE32] in blocks of %i bytes, a burst of one key delays another key of its share by one block at most, and still gets half of the blocks',
+  (bytesMost) => {
+    const mempool = emptyMempool()
+    const burst = Array.from({ length: 20 }, () => of(STRANGER, 1, 30_000))
+    for (const signed of burst) mempool.add(signed)
+    let before: SignedTransaction | undefined
+    for (let blocks = 0; blocks < 2 * burst.length; blocks++) {
+      const small = of(publicKey(100 + blocks))
+      mempool.add(small)
+      mempool.remove(mempool.next(2 as Height, bytesMost).map(({ id }) => id))
+      if (before !== undefined) expect(mempool.get(before.id)).toBeUndefined()
+      before = small
+    }
+    expect(burst.filter(({ id }) => mempool.get(id))).toEqual([])
+  },
+)
+
+test('[LE32] small transactions of ever new keys keep none waiting that fills a block', () => {
+  const mempool = emptyMempool()
+  const large = Array.from({ length: 3 }, () => of(STRANGER, LIMITS.transactionActions))
+  for (const signed of large) mempool.add(signed)
+  for (let blocks = 0; blocks < 2 * large.length; blocks++) {
+    mempool.add(of(publicKey(100 + blocks)))
+    nextBlock(mempool)
+  }
+  expect(large.filter(({ id }) => mempool.get(id))).toEqual([])
+})

@@ -39,6 +39,7 @@ interface Turn {
   readonly proposer: NodeId | null
   readonly blockBytes: number
   room: number
+  hasBegun: boolean
 }
 
 export class Gossip {
@@ -147,7 +148,7 @@ export class Gossip {
     for (const id of this.#own.keys()) if (mempool.get(id) === undefined) this.#drop(id)
     const blockBytes = this.#ports.blockBytes()
     const left = 1 - partOf(this.#others.bytes, this.#others.transactions, blockBytes)
-    return { proposer: next, blockBytes, room: Math.max(left, 1 / (masters().length + 1)) }
+    return { proposer: next, blockBytes, room: Math.max(left, 1 / (masters().length + 1)), hasBegun: false }
   }
 
   /** In order of arrival if all fit. Otherwise the shares take turns, as in a block (LE32). */
@@ -174,7 +175,10 @@ export class Gossip {
       const { id, bytes } = own.signed
       if (mempool.get(id) === undefined || mempool.isProposed(id)) continue
       chosen.push(own)
-      turn.room -= partOf(bytes.length, own.work, turn.blockBytes)
+      const part = partOf(bytes.length, own.work, turn.blockBytes)
+      // As in a block, a first transaction that is too large leaves the room to the others.
+      if (turn.hasBegun || part <= turn.room) turn.room -= part
+      turn.hasBegun = true
       if (turn.room <= 0) break
     }
     this.#frames.send(turn.proposer, chosen)

@@ -86,9 +86,13 @@ export class Mempool {
         this.remove([signed.id])
         continue
       }
-      bytes += signed.bytes.length
+      // FL4: a first transaction that is larger than a block leaves the block to the others.
+      if (chosen.length > 0 || signed.bytes.length <= bytesMost) bytes += signed.bytes.length
       actions += work
-      if (chosen.length > 0 && (actions > LIMITS.proposedTransactions || bytes > bytesMost)) break
+      if (chosen.length > 0 && (actions > LIMITS.proposedTransactions || bytes > bytesMost)) {
+        this.#shares.keepTurn(place)
+        break
+      }
       chosen.push(place)
     }
     if (chosen.length === this.size) chosen.sort((a, b) => a.arrival - b.arrival)

@@ -1,6 +1,7 @@
 /**
  * LE32: divides the transactions of a mempool into shares, and serves them by start-time fair queuing. A transaction starts where the work of the earlier
- * ones of its share ends, and a new share starts with the transaction that is next. So a long queue delays only its own share.
+ * ones of its share ends, and a new share starts with the transaction that is next. So a long queue delays only its own share. The keys of one share
+ * take turns in the same way, so a burst delays only its own key.
  */
 
 import type { PublicKey } from '@baton/shared/base/ids'
@@ -15,6 +16,9 @@ export interface Place {
   readonly signed: SignedTransaction
   /** In actions. */
   readonly work: number
+  /** What it fills of a block, in actions. */
+  readonly cost: number
+  /** Among the transactions of its share. */
   readonly start: number
   /** Rises with each transaction. */
   readonly arrival: number
@@ -23,8 +27,20 @@ export interface Place {
 interface Share {
   readonly name: string
   readonly places: Set<Place>
+  /** The places by their start; null after a change. */
+  sorted: readonly Place[] | null
   bytes: number
-  /** Where the next transaction starts. */
+  /** Among the shares: where its first transaction starts, and where its last one ends. */
+  start: number
+  end: number
+  /** Where a key without waiting transactions starts. */
+  newcomers: number
+}
+
+interface Sender {
+  readonly share: Share
+  waiting: number
+  /** Where its next transaction starts. */
   end: number
 }
 
@@ -32,7 +48,7 @@ export class Shares {
   readonly #demands: Demands
   readonly #shares = new Map<string, Share>()
   /** A key stays in its share while transactions of it wait, so that they keep their order. */
-  readonly #senders = new Map<PublicKey, { readonly share: Share; waiting: number }>()
+  readonly #senders = new Map<PublicKey, Sender>()
   #arrivals = 0
 
   constructor(demands: Demands) {
@@ -47,12 +63,16 @@ export class Shares {
 
   add(signed: SignedTransaction): Place {
     const key = signed.transaction.sender
-    const sender = this.#senders.get(key) ?? { share: this.#shareOf(key), waiting: 0 }
+    const sender = this.#senders.get(key) ?? { share: this.#shareOf(key), waiting: 0, end: 0 }
     const { share } = sender
-    const place = { signed, work: this.#demands.workOf(signed), start: share.end, arrival: this.#arrivals++ }
+    const work = this.#demands.workOf(signed)
+    const cost = Math.max(work, signed.bytes.length / BYTES_PER_ACTION)
+    const place = { signed, work, cost, start: Math.max(sender.end, share.newcomers), arrival: this.#arrivals++ }
     share.places.add(place)
+    share.sorted = null
     share.bytes += signed.bytes.length
-    share.end += Math.max(place.work, signed.bytes.length / BYTES_PER_ACTION)
+    share.end += cost
+    sender.end = place.start + cost
     sender.waiting++
     this.#senders.set(key, sender)
     this.#shares.set(share.name, share)
@@ -64,24 +84,35 @@ export class Shares {
     const sender = this.#senders.get(key)!
     const { share } = sender
     share.places.delete(place)
+    share.sorted = null
+    share.start += place.cost
+    this.keepTurn(place)
     share.bytes -= place.signed.bytes.length
     if (share.places.size === 0) this.#shares.delete(share.name)
     if (--sender.waiting === 0) this.#senders.delete(key)
   }
 
+  /** Nothing that comes later passes this place. So small transactions of ever new keys cannot keep a large one waiting. */
+  keepTurn({ signed, start }: Place): void {
+    const { share } = this.#senders.get(signed.transaction.sender)!
+    share.newcomers = Math.max(share.newcomers, start)
+  }
+
   /** All places, the earliest start first. The caller may remove the one that it has just got. */
   *inTurn(): Iterable<Place> {
-    const queues = [...this.#shares.values()].map(({ places }) => {
-      const rest = places.values()
-      return { rest, head: rest.next().value }
+    const queues = [...this.#shares.values()].map((share) => {
+      share.sorted ??= [...share.places].sort((a, b) => a.start - b.start)
+      const rest = share.sorted.values()
+      return { rest, head: rest.next().value, start: share.start }
     })
     for (;;) {
       let first: (typeof queues)[number] | undefined
       for (const queue of queues) {
-        if (queue.head !== undefined && (first === undefined || queue.head.start < first.head!.start)) first = queue
+        if (queue.head !== undefined && (first === undefined || queue.start < first.start)) first = queue
       }
       if (first === undefined) return
       yield first.head!
+      first.start += first.head!.cost
       first.head = first.rest.next().value
     }
   }
@@ -100,7 +131,7 @@ export class Shares {
   }
 
   #newShare(name: string): Share {
-    const [next] = this.inTurn()
-    return { name, places: new Set(), bytes: 0, end: next?.start ?? 0 }
+    const start = this.#shares.size === 0 ? 0 : Math.min(...[...this.#shares.values()].map((share) => share.start))
+    return { name, places: new Set(), sorted: null, bytes: 0, start, end: start, newcomers: 0 }
   }
 }
