@@ -14,8 +14,8 @@ const [epochsBefore, bytesBefore] = [await epochSum(), await wires.bytes(BETWEEN
 await wires.change(BETWEEN_SITES, { bitsPerSecond: megabits * 1e6 })
 
 const waits: Promise<number>[] = []
-const small = setInterval(() => waits.push(secondsToWrite('small')), 500)
-const burst = await Promise.all(Array.from({ length: BURST.records }, () => secondsToWrite('v'.repeat(BURST.bytes))))
+const small = setInterval(() => waits.push(secondsOf(network.write('x', 'small'))), 500)
+const burst = await Promise.all(network.writeBurst(BURST.records, BURST.bytes).map(secondsOf))
 clearInterval(small)
 const figures: NarrowLinkFigures = {
   megabits,
@@ -29,8 +29,8 @@ console.log(JSON.stringify(figures))
 // The kernel then ends every other process of the run.
 process.exit(0)
 
-async function secondsToWrite(value: string): Promise<number> {
+async function secondsOf(write: Promise<void>): Promise<number> {
   const began = performance.now()
-  await network.write('x', value)
+  await write
   return round((performance.now() - began) / 1_000)
 }

@@ -3,7 +3,9 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import { signAction } from '../../../node-runtime/src/client/sign.ts'
 import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
 import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
@@ -52,6 +54,8 @@ export class SitesNetwork {
   readonly #written = { x: 0, y: 0 }
   readonly #writes: Promise<void>[] = []
   readonly #submit: Partial<Record<Site, Submit>> = {}
+  /** Through the nodes at x, with a key of its own. */
+  #submitBurst: Submit | undefined
   readonly #clients: NodeJS.Timeout[] = []
 
   private constructor(wires: Namespaces, files: NetworkFiles) {
@@ -103,8 +107,17 @@ export class SitesNetwork {
 
   /** Writes a new record at the site. A failure is one of the `problems`. */
   write(site: Site, value: string): Promise<void> {
+    return this.#write(site, value, this.#submit[site]!)
+  }
+
+  /** One further client at x writes these records at once. */
+  writeBurst(records: number, bytes: number): readonly Promise<void>[] {
+    return Array.from({ length: records }, () => this.#write('x', 'v'.repeat(bytes), this.#submitBurst!))
+  }
+
+  #write(site: Site, value: string, submit: Submit): Promise<void> {
     const begunAt = performance.now()
-    const write = this.#submit[site]!({ kind: 'put', key: `write-${this.#writes.length}`, value, ifVersion: 0 }).then(
+    const write = submit({ kind: 'put', key: `write-${this.#writes.length}`, value, ifVersion: 0 }).then(
       ({ id, height, index }) => {
         appendFileSync(this.#acknowledgedFile, `${JSON.stringify({ id, height, index })}\n`)
         this.#written[site] = Math.max(this.#written[site], begunAt)
@@ -200,6 +213,9 @@ export class SitesNetwork {
     const urls = this.#files.nodes.filter((node) => node.site === site).map(({ apiAddress }) => apiAddress)
     const client = new BatonClient({ urls, route: 'turn', retryForMs: RETRY_FOR_MS })
     this.#submit[site] = await participants(this.#files.genesis.network, client)
+    const signer = { network: this.#files.genesis.network, pair: await generateKeyPair() }
+    if (site === 'x')
+      this.#submitBurst = async (action) => (await client.submit((await signAction(signer, action)).bytes)).receipt
     this.#clients.push(setInterval(() => void this.write(site, site), WRITE_EVERY_MS))
   }
 }
