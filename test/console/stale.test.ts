@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { startLocalConsole } from '../../node-runtime/src/operator/console/local/server.ts'
 import { Sources } from '../../node-runtime/src/operator/console/local/sources.ts'
 import { serve } from '../support/connections/serve.ts'
-import { overviewOf } from '../unit/console/overviews.ts'
+import { answerOf, overviewOf } from '../unit/console/overviews.ts'
 import { launch, open, shows, textOf } from './browser.ts'
 
 let browser: Browser
@@ -15,9 +15,9 @@ beforeAll(async () => {
 afterAll(() => browser?.close())
 
 async function pageOf(stale: () => string | null) {
-  const node = await serve((_, response) => {
+  const node = await serve(({ url }, response) => {
     if (stale() !== null) response.setHeader('x-baton-stale', stale()!)
-    response.end(JSON.stringify(overviewOf({})))
+    response.end(answerOf('c1-n1', overviewOf({}), url))
   })
   const sources = new Sources({ authorityUrl: null, tokens: [], urls: [node], onlyGiven: true, credentials: {} })
   const server = await startLocalConsole({ port: 0, sources, genesis: null, report: () => undefined })

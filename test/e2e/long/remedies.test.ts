@@ -1,16 +1,17 @@
 /** Faults that the tester does not draw. Each test waits until the diagnosis names a step, follows it, and expects a network that is well. */
+
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { DiagnosisSummary } from '@baton/shared/formats/diagnosis-summary'
+import { diagnose } from '@baton/shared/insight/diagnosis'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { loadKey } from '../../../node-runtime/src/client/index.ts'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
 import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { startOf } from '../../../node-runtime/src/operator/status/start.ts'
-import { Surveyor } from '../../../node-runtime/src/operator/status/survey.ts'
-import { viewNetwork } from '../../../node-runtime/src/operator/status/view.ts'
+import { surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { decideChange } from '../../../node-runtime/src/trial/local-network/members.ts'
 import { installFaultyApplication, makeWrong } from '../../../node-runtime/src/trial/local-network/wrong-application.ts'
@@ -187,8 +188,7 @@ test('[DG4] the host of a node says why its start has failed, until that is repa
   network.start('c1-n2')
   await network.ended('c1-n2')
   expect(whySilent()).toEqual([expect.stringMatching(/failed with STORAGE_DAMAGED: .*baton rebuild/)])
-  const onHost = async () =>
-    (await viewNetwork(new Surveyor(), startOf([], {}, [configFile]), true)).diagnosis.problems[0]
+  const onHost = async () => diagnose((await surveyOnce(startOf([], {}, [configFile]))).overview).problems[0]
   await expect.poll(onHost, SOON).toMatchObject({ code: 'node-cannot-start', subject: 'c1-n2' })
   expect(await baton('rebuild', '--config', configFile, '--yes')).toMatchObject({ status: 0 })
   expect(whySilent()).toEqual([])

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { signStatement } from '@baton/shared/trust/statements'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { Surveyor } from '../../../node-runtime/src/operator/status/survey.ts'
+import { surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { serve } from '../../support/connections/serve.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -53,17 +53,17 @@ function expectInert(text: string): void {
 }
 
 describe('a survey of the network', () => {
-  function withToken(): Surveyor {
+  function withToken(): typeof surveyOnce {
     vi.stubEnv('BATON_API_TOKEN_FILE', file('api.token', 'secret\n'))
     onTestFinished(() => void vi.unstubAllEnvs())
-    return new Surveyor()
+    return surveyOnce
   }
 
   test('[API12] sends the token to the nodes that a given node names for its own member, and to none that a rival names', async () => {
     const [planted, sibling] = [await node('c1-n9'), await node('c1-n2')]
     const rival = await node('c2-n1', { 'c1-n9': planted.address })
     const own = await node('c1-n1', { 'c1-n2': sibling.address, 'c2-n1': rival.address })
-    await withToken().survey([own.address])
+    await withToken()({ urls: [own.address] })
     const got = [own, sibling, rival, planted].map(({ tokens }) => [...tokens])
     expect(got).toEqual([['Bearer secret'], ['Bearer secret'], [undefined], [undefined]])
   })
@@ -71,7 +71,7 @@ describe('a survey of the network', () => {
   test('[API12] sends no token when it begins with the masters that the control plane reports', async () => {
     const second = await node('c2-n2')
     const rival = await node('c2-n1', { 'c2-n2': second.address })
-    await withToken().survey([rival.address], ['127.0.0.1:7101'])
+    await withToken()({ urls: [] }, [rival.address])
     expect([...rival.tokens, ...second.tokens]).toEqual([undefined, undefined])
   })
 
@@ -81,7 +81,7 @@ describe('a survey of the network', () => {
     const rival = await node('c2-n1', { 'c2-bad': '[[', ...flood })
     const twin = await node('c1-n1', {}, { height: 999 })
     const own = await node('c1-n1', { 'c2-n1': rival.address, 'c3-n1': broken.address, 'c4-n1': twin.address })
-    const { nodes } = await new Surveyor().survey([own.address])
+    const { nodes } = await surveyOnce({ urls: [own.address] })
     expect(nodes.length).toBe(4 + 32)
     expect(nodes.find((one) => one.node === 'c1-n1')?.answer?.status.height).toBe(9)
     expect(nodes.find((one) => one.node === 'c3-n1')?.why).toContain('does not answer as a node does')

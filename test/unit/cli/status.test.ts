@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ChainProgress, KnownNode, MastersAnswer, NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/network-lines.ts'
-import type { Surveyed } from '../../../node-runtime/src/operator/status/survey.ts'
+import { type Surveyed, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
 import { viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
@@ -185,7 +185,9 @@ c1-n1  no link with site y (c1-n2): check`)
     const said = async (...verifiers: readonly (string | undefined)[]) => {
       for (const [at, verifier] of verifiers.entries())
         services[at]!.status = () => statusOf(`c1-n${at + 1}`, { verifier } as never)
-      return (await viewNodes([url(0), url(1)], false)).lines.find((line) => line.startsWith('Verifier'))
+      return viewNodes(await surveyOnce({ urls: [url(0), url(1)], onlyGiven: true }), false).lines.find((line) =>
+        line.startsWith('Verifier'),
+      )
     }
     expect(await said(undefined, undefined)).toBeUndefined()
     expect(await said('libsodium', 'libsodium')).toBe('Verifier of signatures: libsodium.')
@@ -338,7 +340,7 @@ describe('the first line of baton status', () => {
         url: null,
         why: '',
         linked: null,
-        answer: { status, health: { healthy: true, reasons: [] }, overview: null },
+        answer: { status, health: { healthy: true, reasons: [] }, overview: null, stale: null },
       }),
     )
     return chainLine(diagnose(overviewOfSurvey(nodes)), chainOf(statuses), now)

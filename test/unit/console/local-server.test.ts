@@ -6,7 +6,7 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { startLocalConsole } from '../../../node-runtime/src/operator/console/local/server.ts'
 import { Sources } from '../../../node-runtime/src/operator/console/local/sources.ts'
 import { exchange } from '../../../node-runtime/src/platform/http/http-exchange.ts'
-import { overviewOf } from './overviews.ts'
+import { answerOf, overviewOf } from './overviews.ts'
 
 const OPERATIONS = '/v1/networks/trade/clusters/c1/acts'
 let asked: string[]
@@ -16,7 +16,7 @@ async function behind(name: string, answer: object, stale?: string): Promise<str
   const server = createServer((request, response) => {
     asked.push(`${name} ${request.headers.authorization}`)
     if (stale !== undefined) response.setHeader('x-baton-stale', stale)
-    response.end(JSON.stringify(answer))
+    response.end(answerOf(name, answer, request.url))
   })
   onTestFinished(() => void server.close())
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -57,3 +57,10 @@ export function overviewOf(changes: Record<string, object> = {}, rest: object = 
 }
 
 export const problemsOf = (overview: Overview) => diagnose(overview).problems
+
+/** What a node with this overview answers to a survey. */
+export function answerOf(node: string, overview: object, path = ''): string {
+  const status = { network: 'trade', cluster: node.slice(0, 2), node, role: 'master', height: 9 }
+  const answers: Record<string, object> = { '/v1/status': status, '/health': { reasons: [] } }
+  return JSON.stringify(answers[path] ?? (path === '/v1/overview' ? { ...overview, node } : overview))
+}

@@ -4,8 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { alertRow, hasTrait } from '@baton/shared/insight/alerts'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import { isFault } from '@baton/shared/insight/well'
-import { Surveyor } from '../../operator/status/survey.ts'
-import { overviewOfSurvey } from '../../operator/status/survey-overview.ts'
+import { surveyOnce } from '../../operator/status/survey.ts'
 import { print } from '../../platform/program/command-io.ts'
 
 const POLL_MS = 1_000
@@ -23,10 +22,10 @@ export async function announceReady(urls: readonly string[], stopped: AbortSigna
 }
 
 async function isHealthy(urls: readonly string[]): Promise<boolean> {
-  const { asked, nodes } = await new Surveyor().survey(urls)
+  const { asked, overview } = await surveyOnce({ urls })
   // A node that is older than this process belongs to another network on the same ports.
   const areOwn = asked.every(({ answer }) => (answer?.status.uptimeMs ?? Infinity) < performance.now())
-  const { problems, overview } = diagnose(overviewOfSurvey(nodes))
+  const { problems } = diagnose(overview)
   const wantsNoStandby = (name: string | null) =>
     overview.clusters.some(({ cluster, policy }) => cluster === name && policy.syncReplicas === 0)
   return (

@@ -6,6 +6,7 @@ import { diagnose } from '@baton/shared/insight/diagnosis'
 import { PROBLEMS } from '@baton/shared/insight/problems'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
+import { startOf } from '../../operator/status/start.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { inert } from '../../platform/text/inert.ts'
 import type { Connection } from '../operator-connection.ts'
@@ -16,7 +17,7 @@ import type { OperatorOptions } from '../options.ts'
 export async function explain(cluster: string, options: OperatorOptions): Promise<void> {
   await connected(options, async (connection) => {
     const told = await connection.client.explain(cluster)
-    const found = await diagnosisThrough(connection)
+    const found = await diagnosisThrough(connection).catch(() => null)
     if (options.json === true) {
       printJson({ ...told, diagnosis: found && summaryOf(found) })
       return
@@ -40,21 +41,21 @@ export async function explain(cluster: string, options: OperatorOptions): Promis
   })
 }
 
-/** The address is that of the control plane, or of an arbiter node (MJ1). Null: it gives no overview. */
-async function diagnosisThrough({ url, token: text, operator }: Connection): Promise<Diagnosis | null> {
-  const places = [
-    { authorityUrl: url, urls: [] },
-    { authorityUrl: null, urls: [url] },
-  ]
-  // API12: the token of the nodes' API must not go to a control plane.
-  const { tls } = apiCredentials()
-  for (const place of places) {
-    const sources = new Sources({ ...place, tokens: [{ text, operator }], credentials: { tls } })
-    const overview = await sources
-      .look()
-      .catch(() => null)
-      .finally(() => sources.close())
-    if (overview !== null) return diagnose(overview)
-  }
-  return null
+/** The address is that of the control plane, or of an arbiter node (MJ1). @throws BatonError when nobody gives an overview */
+async function diagnosisThrough({ url, token: text, operator }: Connection): Promise<Diagnosis> {
+  const start = startOf(undefined)
+  // An empty registry names no node, so the survey also begins where that of `baton status` does. This host may have nodes of other networks.
+  const own = start.own.filter(({ authorityUrl }) => authorityUrl?.replace(/\/+$/, '') === url)
+  const urls = start.named ? start.urls : own.map((node) => node.url)
+  const sources = new Sources({
+    authorityUrl: url,
+    tokens: [{ text, operator }],
+    urls,
+    own,
+    credentials: apiCredentials(),
+  })
+  return sources
+    .look()
+    .then(diagnose)
+    .finally(() => sources.close())
 }

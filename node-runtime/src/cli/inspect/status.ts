@@ -1,8 +1,8 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { noAnswerFrom } from '../../operator/status/ask-node.ts'
 import { startOf } from '../../operator/status/start.ts'
-import { Surveyor } from '../../operator/status/survey.ts'
-import { loadSilentHost, type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
+import { loadSilentHost, Surveyor } from '../../operator/status/survey.ts'
+import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import type { Options } from './commands.ts'
@@ -17,11 +17,14 @@ const CLEAR_SCREEN = '\x1b[H\x1b[2J'
  */
 export async function status({ url, json = false, watch = false, check = false }: Options['status']): Promise<void> {
   const start = startOf(url)
-  const surveyor = new Surveyor(start.urls[0]?.startsWith('https://') === true ? 'https://' : '')
-  const onlyNamed = start.urls.length > 1 && url !== undefined
-  const look = () => (onlyNamed ? viewNodes(start.urls, json) : viewNetwork(surveyor, start, json))
+  const onlyGiven = start.urls.length > 1 && url !== undefined
+  const surveyor = new Surveyor({ ...start, onlyGiven })
+  const look = async () => {
+    const survey = await surveyor.survey()
+    return onlyGiven ? viewNodes(survey, json) : viewNetwork(survey, start, json)
+  }
   if (watch) return follow(look, json)
-  const { lines, silent, absent, diagnosis } = await look()
+  const { lines, silent, absent, diagnosis } = await look().finally(() => surveyor.close())
   print(lines.join('\n'))
   if (check && diagnosis.chain === 'stands') {
     process.exitCode = EXIT_STATUS.peer

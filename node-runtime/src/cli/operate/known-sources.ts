@@ -10,7 +10,7 @@ import { nodeUrls } from '../../client/node-urls.ts'
 import { overviewSchema } from '../../operator/console/local/overview-schema.ts'
 import { askNode } from '../../operator/status/ask-node.ts'
 import { problemsOf } from '../../operator/status/render.ts'
-import { type Surveyed, Surveyor } from '../../operator/status/survey.ts'
+import { type Surveyed, surveyOnce } from '../../operator/status/survey.ts'
 import { oneLine } from '../../platform/text/inert.ts'
 
 /** A running node, and its last block. */
@@ -32,7 +32,7 @@ async function survey(client: AuthorityClient, cluster: string): Promise<readonl
   const urls = (await client.status(cluster)).state?.members.map(({ apiAddress }) => apiAddress) ?? []
   // The arbiter has named these addresses, so only those that the operator has given get a token.
   const given = process.env.BATON_URL ? nodeUrls(undefined) : []
-  return new Surveyor().survey([...new Set([...given, ...urls])], given).then(
+  return surveyOnce({ urls: given }, urls).then(
     (survey) => survey.nodes,
     () => [],
   )

@@ -5,9 +5,10 @@ import { listOf } from '@baton/shared/base/json-text'
 import type { Overview, Silence } from '@baton/shared/insight/overview'
 import { z } from 'zod'
 import type { Health, NodeStatus } from '../../api/node-service.ts'
+import type { Stale } from '../../api/stale.ts'
 import type { ApiToken } from '../../client/api-token.ts'
 import type { ClientTls } from '../../client/connections.ts'
-import { Endpoint } from '../../client/endpoint.ts'
+import { Endpoint, type SaidOfItself } from '../../client/endpoint.ts'
 import { type NamedNode, nodesNamedIn } from '../../client/named-nodes.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
 import { tlsFailure } from '../../client/tls-failure.ts'
@@ -21,6 +22,8 @@ export interface Answer {
   readonly health: Health
   /** Null: its program has none, or has not answered in time. */
   readonly overview: Overview | null
+  /** API25: why it cannot know the present state. */
+  readonly stale: Stale | null
 }
 
 export interface Told {
@@ -57,9 +60,27 @@ const rowSchema = z.object({
 })
 
 /** @throws BatonError BAD_REQUEST when `url` is no address */
+export function endpointOf(url: string, token: ApiToken, tls: ClientTls | undefined, attemptMs = ANSWER_MS): Endpoint {
+  return new Endpoint(normalizeUrl(url, tls === undefined ? 'http' : 'https'), {
+    tls,
+    token,
+    connections: 4,
+    attemptMs,
+  })
+}
+
+/** @throws BatonError BAD_REQUEST when `url` is no address */
 export async function askNode(url: string, token: ApiToken, tls: ClientTls | undefined): Promise<Told> {
-  const options = { tls, token, connections: 4, attemptMs: ANSWER_MS }
-  const endpoint = new Endpoint(normalizeUrl(url, tls === undefined ? 'http' : 'https'), options)
+  const endpoint = endpointOf(url, token, tls)
+  return askAt(url, endpoint).finally(() => endpoint.close())
+}
+
+/** Never rejects. */
+export async function askAt(url: string, endpoint: Endpoint): Promise<Told> {
+  let stale: Stale | null = null
+  const onSaid = (said: SaidOfItself) => {
+    stale = said.stale
+  }
   const began = performance.now()
   try {
     const [status, health, nodes, seen] = await Promise.all([
@@ -69,7 +90,7 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
         .request({ method: 'GET', path: '/v1/masters' })
         .then(nodesNamedIn)
         .catch(() => []),
-      endpoint.request({ method: 'GET', path: '/v1/overview' }).catch(() => null),
+      endpoint.request({ method: 'GET', path: '/v1/overview', onSaid }).catch(() => null),
     ])
     const row = rowSchema.safeParse({ status, health }).data
     if (row === undefined) return { url, answer: null, why: `${url} does not answer as a node does`, nodes: [] }
@@ -77,7 +98,7 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
     const isOwn = overview?.node === status.node && overview.network === status.network
     return {
       url,
-      answer: inert({ status: Object.assign(status, row.status), health, overview: isOwn ? overview : null }),
+      answer: inert({ status: Object.assign(status, row.status), health, overview: isOwn ? overview : null, stale }),
       why: '',
       nodes: inert(nodes),
     }
@@ -86,13 +107,11 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
     const remedy = remedyOf(error)
     const silence = remedy === undefined ? await silenceAt(endpoint.url, performance.now() - began) : undefined
     return { url, answer: null, why, remedy, silence, cause: error, nodes: [] }
-  } finally {
-    await endpoint.close()
   }
 }
 
 /** An address that has failed quickly and is open is not that of a node that hangs: a proxy or another program has answered. */
-export async function silenceAt(url: string, waitedMs: number): Promise<Silence | undefined> {
+async function silenceAt(url: string, waitedMs: number): Promise<Silence | undefined> {
   const { hostname, port, protocol } = new URL(url)
   const seen = await probeAddress(`${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`, PROBE_MS)
   if (seen === 'open') return waitedMs > ANSWER_MS / 2 ? 'hangs' : undefined

@@ -4,13 +4,12 @@ import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse, TomlError } from 'smol-toml'
 import { z } from 'zod'
-import { formatAddress, isLoopback, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
+import { formatAddress, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
 
 /** Where `baton network init` and the systemd unit put it. */
 const PLACES = ['baton.toml', '/var/lib/baton/*/baton.toml']
 const BAD_LINES_MAX = 8
-const PEERS_MAX = 16
 
 export interface OwnNode {
   readonly file: string
@@ -19,8 +18,8 @@ export interface OwnNode {
   readonly url: string
   /** `host:port` of its API, and for the other nodes. */
   readonly listens: readonly string[]
-  /** Where its configured peers on other hosts have their API, if they use the same port. */
-  readonly peerUrls: readonly string[]
+  /** As configured. `address` is that for other nodes. */
+  readonly peers: readonly { readonly node: string; readonly cluster: string; readonly address: string }[]
   readonly dataFolder: string
   readonly authorityUrl: string | null
   readonly genesisFile: string
@@ -28,15 +27,16 @@ export interface OwnNode {
   readonly certificateFile: string
 }
 
+const text = z.string().catch('')
 const schema = z.object({
   node: z.string(),
   cluster: z.string(),
   data: z.string().catch('data'),
   genesis: z.string().catch('genesis.json'),
-  key: z.string().catch(''),
-  certificate: z.string().catch(''),
+  key: text,
+  certificate: text,
   listen: z.object({ api: z.string(), peer: z.string().optional() }),
-  peers: z.array(z.object({ address: z.string().catch('') })).catch([]),
+  peers: z.array(z.object({ node: text, cluster: text, address: text })).catch([]),
   authority: z.object({ url: z.string() }).optional().catch(undefined),
 })
 
@@ -50,15 +50,12 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
       const address = parseAddress(listen.api)
       if (address === null) return []
       const url = formatAddress(isWildcard(address.host) ? { ...address, host: '127.0.0.1' } : address)
-      const hosts = new Set(
-        peers.flatMap((peer) => parseAddress(peer.address)?.host ?? []).filter((host) => !isLoopback(host)),
-      )
       const absolute = (path: string) => resolve(dirname(file), path)
       return [
         {
           ...{ file: resolve(file), node, cluster, url, authorityUrl: authority?.url ?? null },
           listens: [listen.api, listen.peer ?? []].flat(),
-          peerUrls: [...hosts].slice(0, PEERS_MAX).map((host) => formatAddress({ ...address, host })),
+          peers,
           dataFolder: absolute(data),
           genesisFile: absolute(genesis),
           keyFile: absolute(key),
@@ -72,13 +69,13 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
 }
 
 /** Without the lines that are no TOML, so that a mistyped file still says which node it belongs to. */
-function readable(text: string, tries = BAD_LINES_MAX): unknown {
+function readable(toml: string, tries = BAD_LINES_MAX): unknown {
   try {
-    return parse(text)
+    return parse(toml)
   } catch (error) {
     if (!(error instanceof TomlError) || tries === 0) throw error
     return readable(
-      text
+      toml
         .split('\n')
         .toSpliced(error.line - 1, 1)
         .join('\n'),

@@ -1,23 +1,39 @@
-/** What `baton status` needs only when a node of its own host is silent. It is many times the rest of that command, so it is a bundle of its own. */
+/** What a survey needs only when a node of its own host is silent or alone. It is many times the rest of `baton status`, so it is a bundle of its own. */
 import { BatonClient } from '../../client/baton-client.ts'
+import { probeAddress } from '../../daemon/links/transport/probe.ts'
+import { formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
+import { blockersOf, hasProcess } from './blockers.ts'
 import type { OwnNode } from './own-node.ts'
+import type { Survey, Surveyed } from './survey.ts'
 
 export { nameLookups } from '../../platform/program/name-lookups.ts'
-export { blockersOf, hasProcess } from './blockers.ts'
 
 const SEARCH_MS = 2_000
+const PROBE_MS = 500
+const GUESSES_MAX = 16
 
-/** The masters that the control plane knows, for a host whose own nodes are all silent. Empty when it does not answer either. */
-export async function mastersElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {
-  const [first] = own
-  const genesis = first === undefined ? null : readGenesis(first.genesisFile)
-  if (first === undefined || first.authorityUrl === null || genesis?.ok !== true) return []
+type Found = Omit<Survey, 'overview'>
+
+/** The masters that the control plane knows. Without it, the hosts of the configured peers, which may have their API at the same port. */
+export async function addressesElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {
+  const masters = await mastersOf(own[0]!)
+  if (masters.length > 0) return masters
+  return own.flatMap(({ url, peers }) => {
+    const hosts = new Set(peers.flatMap(({ address }) => parseAddress(address)?.host ?? []))
+    const elsewhere = [...hosts].filter((host) => !isLoopback(host)).slice(0, GUESSES_MAX)
+    return elsewhere.map((host) => formatAddress({ ...parseAddress(url)!, host }))
+  })
+}
+
+async function mastersOf({ genesisFile, authorityUrl }: OwnNode): Promise<readonly string[]> {
+  const genesis = readGenesis(genesisFile)
+  if (authorityUrl === null || !genesis.ok) return []
   const client = new BatonClient({
     urls: [],
     route: 'masters',
     genesis: genesis.value,
-    authorityUrl: first.authorityUrl,
+    authorityUrl,
     attemptMs: SEARCH_MS,
   })
   try {
@@ -25,4 +41,43 @@ export async function mastersElsewhere(own: readonly OwnNode[]): Promise<readonl
   } finally {
     await client.close()
   }
+}
+
+/** Adds what this host shows about its own silent nodes, and about their peers if no node answers. */
+export async function withEvidenceOfHost({ asked, nodes }: Found, own: readonly OwnNode[]): Promise<Found> {
+  for (const one of own) {
+    const told = asked.find(({ url }) => url === one.url)
+    if (told?.answer !== null) continue
+    const runs = hasProcess(one)
+    const blockers = runs ? [] : blockersOf(one, Date.now())
+    // A node opens its API only after it has recovered, or has rolled forward from an archive.
+    const starts = told.silence === 'refused' && runs
+    const explained = (why: string) =>
+      [why, ...blockers.map((found) => found.why), 'its log says more: journalctl -u baton'].join('; ')
+    const { cluster, node, url } = one
+    const known = nodes.find((other) => other.node === node && other.cluster === cluster)
+    const silent = known ?? { cluster, node, url, site: null, answer: null, why: told.why, linked: null }
+    const seen = {
+      ...silent,
+      why: explained(silent.why),
+      silence: starts ? 'starts' : blockers.length > 0 ? 'refused' : told.silence,
+      blockers,
+    } as const
+    asked = asked.map((other) => (other === told ? { ...told, why: explained(told.why) } : other))
+    if (silent.answer === null) nodes = known === undefined ? [...nodes, seen] : nodes.with(nodes.indexOf(known), seen)
+  }
+  if (nodes.some(({ answer }) => answer !== null)) return { asked, nodes }
+  return { asked, nodes: [...nodes, ...(await deadPeers(own, nodes))] }
+}
+
+/** The configured peers whose hosts refuse their port. Of a peer that accepts or is out of reach, nothing is known. */
+async function deadPeers(own: readonly OwnNode[], known: readonly Surveyed[]): Promise<readonly Surveyed[]> {
+  const peers = new Map(own.flatMap(({ peers }) => peers.map((peer) => [peer.node, peer] as const)))
+  for (const { node } of known) peers.delete(node)
+  const probed = [...peers.values()].map(async ({ cluster, node, address }): Promise<readonly Surveyed[]> => {
+    if (node === '' || (await probeAddress(address, PROBE_MS)) !== 'refused') return []
+    const why = `its host refuses connections to ${address}`
+    return [{ cluster, node, url: null, site: null, answer: null, why, linked: null, silence: 'refused' }]
+  })
+  return (await Promise.all(probed)).flat()
 }

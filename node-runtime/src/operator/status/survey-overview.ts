@@ -1,4 +1,4 @@
-/** The overview that `baton status` diagnoses: those of the nodes that answer, and what only the survey shows. */
+/** The overview of a survey: those of the control plane and of the nodes that answer, and what only the survey shows. */
 import type { NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import {
@@ -15,15 +15,16 @@ import { chainOf, splitIn } from './network-lines.ts'
 import { problemsOf } from './render.ts'
 import type { Surveyed } from './survey.ts'
 
-export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
+export function overviewOfSurvey(nodes: readonly Surveyed[], central: Overview | null = null): Overview {
   const answers = nodes.flatMap(({ answer }) => answer ?? [])
   const statuses = answers.map(({ status }) => status)
-  const split = splitIn(nodes)
+  // The nodes only repeat what the control plane has said earlier.
+  const split = central === null ? splitIn(nodes) : null
   const seen = answers.flatMap(({ overview }) => (overview === null ? [] : { ...overview, split }))
-  const merged = seen.length === 0 ? null : mergeOverviews(seen)
+  const merged = central === null && seen.length === 0 ? null : mergeOverviews([central ?? [], seen].flat())
   const running = [...runningUnlinked(nodes), ...(split === null || split.state === 'side-lost' ? [] : split.running)]
   const known = (merged?.clusters ?? []).map((facts) => withUnregistered(facts, nodes))
-  const others = [...Map.groupBy(nodes, ({ cluster }) => cluster)]
+  const others = [...Map.groupBy(central === null ? nodes : [], ({ cluster }) => cluster)]
     .filter(([name]) => !known.some(({ cluster }) => cluster === name))
     .map(([name, own]) => bareCluster(name, own, membersIn(statuses)?.observers ?? []))
   const surveyed = (facts: NodeFacts): NodeFacts => {
@@ -51,8 +52,9 @@ export function overviewOfSurvey(nodes: readonly Surveyed[]): Overview {
     node: null,
     ...merged,
     // Without an answer, nothing speaks against the control plane.
-    controlPlaneUp: statuses.length === 0 || statuses.some(({ authority }) => authority?.connected !== false),
-    chain: chain && { ...chain, stands: chain.stands !== null },
+    controlPlaneUp:
+      central !== null || statuses.length === 0 || statuses.some(({ authority }) => authority?.connected !== false),
+    chain: central === null ? chain && { ...chain, stands: chain.stands !== null } : merged!.chain,
     clusters: [...known, ...others].map((facts) => ({ ...facts, nodes: facts.nodes.map(surveyed) })),
     split: merged === null ? split : (merged.split ?? null),
     isSplitTold: statuses.some((status) => status.split !== undefined),

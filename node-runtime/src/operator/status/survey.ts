@@ -1,16 +1,21 @@
-/** Finds and asks all nodes of a network, beginning with the addresses of a few. */
+/** DG2: the one collector of facts for a diagnosis. It asks the given nodes, those of this host, the control plane, and all nodes that these name. */
 
 import { isErrorCode } from '@baton/shared/base/errors'
 import { compareTokens, type Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { NodeFacts } from '@baton/shared/insight/overview'
+import type { NodeFacts, Overview } from '@baton/shared/insight/overview'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
+import type { ClientTls } from '../../client/connections.ts'
+import type { Endpoint } from '../../client/endpoint.ts'
 import type { NamedNode } from '../../client/named-nodes.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
 import { EXPLANATIONS } from '../../platform/program/explain-error.ts'
-import { type Answer, askNode, silentHost, type Told } from './ask-node.ts'
+import { nameLookups } from '../../platform/program/name-lookups.ts'
+import { type Answer, askAt, endpointOf, silentHost, type Told } from './ask-node.ts'
 import { membersIn } from './members-line.ts'
+import type { OwnNode } from './own-node.ts'
+import { overviewOfSurvey } from './survey-overview.ts'
 
 /** A node of the network. */
 export interface Surveyed extends Pick<NodeFacts, 'silence' | 'blockers'> {
@@ -40,6 +45,23 @@ export interface Survey {
   readonly asked: readonly Told[]
   /** By cluster and name, without those of former members. */
   readonly nodes: readonly Surveyed[]
+  /** All that was found, for `diagnose`. */
+  readonly overview: Overview
+}
+
+export interface SurveyOptions {
+  /** The addresses that the operator has given. API12: only these, and the nodes that they name for their member, get the token. */
+  readonly urls: readonly string[]
+  /** Otherwise the nodes that the answers name are asked too. */
+  readonly onlyGiven?: boolean
+  /** The nodes of this host. Their addresses are among `urls`. */
+  readonly own?: readonly OwnNode[]
+  /** Nodes of other networks are left out. Default: that of the first answer. */
+  readonly network?: string | undefined
+  /** How many of the named nodes one survey asks, masters first. Default: all. */
+  readonly nodesMax?: number
+  /** Default: those of the environment. */
+  readonly credentials?: { readonly token?: string | undefined; readonly tls?: ClientTls | undefined }
 }
 
 /** The time for the host of a node that no other node reaches: most likely it is down. `factor` is of the time that the first answers took. */
@@ -52,60 +74,98 @@ const ROUNDS_MAX = 4
 /** What a survey knows of a node before it has heard what the others say. */
 type Asked = Omit<Surveyed, 'site' | 'linked'>
 
+/** @param reported addresses that the operator has not given */
+export async function surveyOnce(options: SurveyOptions, reported: readonly string[] = []): Promise<Survey> {
+  const surveyor = new Surveyor(options)
+  return surveyor.survey(reported).finally(() => surveyor.close())
+}
+
 export class Surveyor {
+  readonly token: ApiToken
+  readonly #options: SurveyOptions
+  readonly #tls: ClientTls | undefined
+  /** `https://` or empty: nodes state their addresses without one. */
+  readonly #scheme: string
   /** From earlier surveys too, so that a lost node does not vanish from the next one. */
   readonly #named = new Map<string, Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>>()
-  readonly #scheme: string
+  /** By address: its connections, the request that is on its way, and its last answer. */
+  readonly #lines = new Map<string, { endpoint: Endpoint; asking?: Promise<Told> | undefined; last?: Told }>()
+  #network: string | undefined
   #hearsayLeft = HEARSAY_MAX
 
-  /** @param scheme `https://` or empty: nodes state their addresses without one */
-  constructor(scheme = '') {
-    this.#scheme = scheme
+  constructor(options: SurveyOptions) {
+    const { urls, credentials = apiCredentials() } = options
+    this.token = new ApiToken(credentials, urls)
+    this.#options = options
+    this.#tls = credentials.tls
+    this.#scheme = urls.some((url) => url.startsWith('https://')) ? 'https://' : ''
+    this.#network = options.network
   }
 
-  /** @param given the addresses that the operator has given, if `urls` are reported ones */
-  async survey(urls: readonly string[], given = urls): Promise<Survey> {
-    const credentials = apiCredentials()
-    const token = new ApiToken(credentials, given)
-    const askAt = (url: string) => askNode(url, token, credentials.tls)
+  /** @param reported addresses that the operator has not given @param central the overview of the control plane, if it gives one */
+  async survey(reported: readonly string[] = [], central: Promise<Overview | null> | null = null): Promise<Survey> {
+    const { urls, own = [] } = this.#options
+    let found = await this.#askAll([...new Set([...urls, ...reported])], central)
+    if (own.length > 0 && isAlone(found.nodes, own)) {
+      const others = await (await loadSilentHost()).addressesElsewhere(own)
+      if (others.length > 0) found = { ...found, nodes: (await this.#askAll(others, central)).nodes }
+    }
+    const isSilent = ({ url, answer }: Told) => answer === null && own.some((one) => one.url === url)
+    if (found.asked.some(isSilent)) found = await (await loadSilentHost()).withEvidenceOfHost(found, own)
+    return { ...found, overview: overviewOfSurvey(found.nodes, await central) }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#lines.values()].map(({ endpoint }) => endpoint.close()))
+  }
+
+  async #askAll(urls: readonly string[], central: Promise<Overview | null> | null): Promise<Omit<Survey, 'overview'>> {
+    const { onlyGiven = false, nodesMax = Number.POSITIVE_INFINITY } = this.#options
+    const wereSilent = new Set([...this.#lines.values()].flatMap(({ last }) => (last?.answer === null ? last.url : [])))
     this.#hearsayLeft = HEARSAY_MAX
     const began = performance.now()
-    const asked = await Promise.all(urls.map(askAt))
+    const [listing, asked] = await Promise.all([central, Promise.all(urls.map((url) => this.#ask(url)))])
     const { least, factor, most } = UNLINKED_MS
     const unlinkedMs = Math.min(most, Math.max(least, factor * (performance.now() - began)))
-    const told = [...asked]
+    const told: Told[] = []
     const answered = new Map<string, Asked>()
     const silent = new Map<string, Asked>()
-    const learn = ({ url, answer, nodes }: Told): void => {
-      if (answer === null) return
+    const masters = new Set<string | undefined>(listing?.clusters.map(({ master }) => master?.node))
+    for (const { cluster, nodes } of onlyGiven ? [] : (listing?.clusters ?? [])) {
+      for (const { node, apiAddress } of nodes) this.#learn({ cluster, node, apiAddress }, true)
+    }
+    /** False: it is no node of this network. */
+    const learn = ({ url, answer, nodes }: Told): boolean => {
+      this.#network ??= answer?.status.network
+      if (answer === null || answer.status.network !== this.#network) return false
       const { cluster, node } = answer.status
-      for (const named of nodes) {
+      for (const named of onlyGiven ? [] : nodes) {
+        if (named.token !== null) masters.add(named.node)
         if (!this.#learn(named, urls.includes(url)) || named.apiAddress === null) continue
-        token.learn({ url, cluster }, { url: `${this.#scheme}${named.apiAddress}`, cluster: named.cluster })
+        this.token.learn({ url, cluster }, { url: `${this.#scheme}${named.apiAddress}`, cluster: named.cluster })
       }
       const key = keyOf(answer.status)
       // Any node can call itself by the name of one that has answered.
-      if ((answered.get(key)?.url ?? url) !== url && !urls.includes(url)) return
+      if ((answered.get(key)?.url ?? url) !== url && !urls.includes(url)) return true
       // A node that does not name itself, or whose list cannot be read.
       if (!this.#named.has(key)) this.#named.set(key, { cluster, node, apiAddress: url.replace(/^https?:\/\//, '') })
       answered.set(key, { cluster, node, url, answer, why: '' })
+      return true
     }
-    for (const one of asked) learn(one)
+    told.push(...asked.filter(learn))
     const tried = new Set<string>()
-    for (let round = 0; round < ROUNDS_MAX; round++) {
-      const next = [...this.#named].filter(([key, { apiAddress }]) => {
-        return apiAddress !== null && !answered.has(key) && !tried.has(apiAddress)
-      })
+    for (let round = 0; round < ROUNDS_MAX && !onlyGiven; round++) {
+      const next = [...this.#named]
+        .filter(([key, { apiAddress }]) => apiAddress !== null && !answered.has(key) && !tried.has(apiAddress))
+        .sort(([, a], [, b]) => Number(masters.has(b.node)) - Number(masters.has(a.node)))
+        .slice(0, nodesMax - tried.size)
       if (next.length === 0) break
       const links = linkedIn(told.flatMap(({ nodes }) => nodes))
       const ask = async ([key, { cluster, node, apiAddress }]: (typeof next)[number]): Promise<void> => {
         tried.add(apiAddress!)
-        const url = `${this.#scheme}${apiAddress}`
-        const lost = links.has(key) ? null : await silentHost(apiAddress!, unlinkedMs)
-        const one: Told =
-          lost === null ? await askAt(url) : { url, answer: null, why: lost, silence: 'unreachable', nodes: [] }
-        told.push(one)
-        learn(one)
+        const probe = links.has(key) ? undefined : () => silentHost(apiAddress!, unlinkedMs)
+        const one = await this.#ask(`${this.#scheme}${apiAddress}`, probe)
+        if (learn(one)) told.push(one)
         const why = one.answer === null ? one.why : `another node answers at ${one.url}: ${one.answer.status.node}`
         silent.set(key, { cluster, node, url: one.url, answer: null, why, remedy: one.remedy, silence: one.silence })
       }
@@ -113,13 +173,11 @@ export class Surveyor {
     }
     let said = told.flatMap(({ nodes }) => nodes)
     // The others need a moment to miss a host that has just been lost, which may have passed while it did not answer.
-    if ([...linkedIn(said).keys()].some((key) => !answered.has(key))) {
-      const again = told.map(async (one) => {
-        const now = one.answer === null ? one : await askAt(one.url)
-        learn(now)
-        return now.nodes
-      })
-      said = (await Promise.all(again)).flat()
+    const isNewlySilent = (key: string) =>
+      !answered.has(key) && silent.has(key) && !wereSilent.has(silent.get(key)!.url!)
+    if ([...linkedIn(said).keys()].some(isNewlySilent)) {
+      const again = await Promise.all(told.map(({ url }) => this.#ask(url)))
+      said = again.filter(learn).flatMap(({ nodes }) => nodes)
     }
     const links = linkedIn(said)
     const sites = sitesIn([...answered.values()].flatMap(({ answer }) => answer ?? []))
@@ -140,8 +198,32 @@ export class Surveyor {
     return { asked, nodes: nodes.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, node]) => node) }
   }
 
+  /**
+   * An address that has timed out, such as one behind the firewall of another member, does not delay the next surveys: it is asked on the side until it
+   * answers. @param probe says why the host is not worth a request
+   */
+  async #ask(url: string, probe?: () => Promise<string | null>): Promise<Told> {
+    // A node may get the token later, when a given one names it.
+    const key = `${url} ${this.token.for(url) !== undefined}`
+    const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#tls) }
+    this.#lines.set(key, line)
+    const { last } = line
+    const ask = async (): Promise<Told> => {
+      const why = last?.answer ? null : ((await probe?.()) ?? null)
+      line.last =
+        why === null ? await askAt(url, line.endpoint) : { url, answer: null, why, silence: 'unreachable', nodes: [] }
+      line.asking = undefined
+      return line.last
+    }
+    line.asking ??= ask()
+    return last?.silence === 'hangs' || last?.silence === 'unreachable' ? last : line.asking
+  }
+
   /** False if it is left out. */
-  #learn({ cluster, node, apiAddress }: NamedNode, isFirstHand: boolean): boolean {
+  #learn(
+    { cluster, node, apiAddress }: Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>,
+    isFirstHand: boolean,
+  ): boolean {
     const key = keyOf({ cluster, node })
     const known = this.#named.get(key)
     if (known !== undefined && (apiAddress === null || apiAddress === known.apiAddress)) return true
@@ -151,6 +233,19 @@ export class Surveyor {
     this.#named.set(key, { cluster, node, apiAddress })
     return true
   }
+}
+
+export async function loadSilentHost() {
+  const loaded = await import('./silent-host.ts')
+  // That bundle has its own copy of each module.
+  loaded.nameLookups.resolver = nameLookups.resolver
+  return loaded
+}
+
+/** No node of another host answers. Either all are down, or this host is cut off, or its node is refused by the others and does not know them. */
+function isAlone(nodes: readonly Surveyed[], own: readonly OwnNode[]): boolean {
+  const others = nodes.filter((node) => !own.some((one) => keyOf(one) === keyOf(node)))
+  return (others.length === 0 ? nodes : others).every(({ answer, linked }) => answer === null && linked === null)
 }
 
 function isAddress(url: string): boolean {

@@ -13,10 +13,7 @@ import type { Overview } from '@baton/shared/insight/overview'
 import { lastResorts } from '@baton/shared/insight/to-do'
 import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
-import { apiCredentials } from '../../client/api-credentials.ts'
-import { ApiToken } from '../../client/api-token.ts'
-import { nameLookups } from '../../platform/program/name-lookups.ts'
-import { askNode, type Told } from './ask-node.ts'
+import type { Told } from './ask-node.ts'
 import { diskLines } from './disk-line.ts'
 import { historyLines } from './history-lines.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
@@ -32,11 +29,9 @@ import {
   votingLines,
   votingsIn,
 } from './network-lines.ts'
-import type { OwnNode } from './own-node.ts'
 import { networkTable, nodeTable, problemLines } from './render.ts'
 import type { Start } from './start.ts'
-import type { Survey, Surveyed, Surveyor } from './survey.ts'
-import { overviewOfSurvey } from './survey-overview.ts'
+import type { Survey } from './survey.ts'
 
 export interface View {
   readonly lines: readonly string[]
@@ -48,16 +43,9 @@ export interface View {
 }
 
 /** The named nodes only. */
-export async function viewNodes(urls: readonly string[], json: boolean): Promise<View> {
-  const credentials = apiCredentials()
-  const token = new ApiToken(credentials, urls)
-  const told = await Promise.all(urls.map((url) => askNode(url, token, credentials.tls)))
+export function viewNodes({ asked: told, overview }: Survey, json: boolean): View {
   const silent = told.filter(({ answer }) => answer === null)
   const statuses = told.flatMap(({ answer }) => answer?.status ?? [])
-  const nodes = told.flatMap(({ url, answer }): Surveyed[] =>
-    answer === null ? [] : [{ ...answer.status, url, answer, why: '', linked: null }],
-  )
-  const overview = overviewOfSurvey(nodes)
   const diagnosis = diagnose(overview)
   const found = { silent, absent: absentOf(votingsIn(statuses, overview), statuses), diagnosis }
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
@@ -79,15 +67,13 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   return { lines, ...found }
 }
 
-export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolean): Promise<View> {
-  const survey = await withReasons(await surveyFrom(surveyor, start), start.own)
-  const { asked, nodes } = survey
+export function viewNetwork(survey: Survey, start: Start, json: boolean): View {
+  const { asked, nodes, overview } = survey
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
   const members = membersLines([...statuses, ...asked.flatMap(({ answer }) => answer?.status ?? [])])
   const isError = start.named || statuses.length === 0
   const silent = isError ? asked.filter(({ answer }) => answer === null) : []
   const own = [...start.own, ...asked.flatMap(({ answer }) => answer?.status ?? [])]
-  const overview = overviewOfSurvey(nodes)
   const diagnosis = diagnose(overview)
   const found = { silent, absent: absentOf(votingsIn(statuses, overview), own), diagnosis }
   if (json) return { lines: networkJson(survey, diagnosis), ...found }
@@ -175,61 +161,6 @@ function furtherLines({ problems }: Diagnosis): readonly string[] {
       problemLine(one),
       ...(resorts.includes(one) || one.alert ? remedyLines([one], '  If this stays:') : []),
     ])
-}
-
-async function surveyFrom(surveyor: Surveyor, { urls, own }: Start): Promise<Survey> {
-  const survey = await surveyor.survey(urls)
-  if (own.length === 0 || !isAlone(survey.nodes, own)) return survey
-  const masters = await (await loadSilentHost()).mastersElsewhere(own)
-  const others = masters.length > 0 ? masters : own.flatMap(({ peerUrls }) => peerUrls)
-  if (others.length === 0) return survey
-  const { nodes } = await surveyor.survey(others, urls)
-  return { asked: survey.asked, nodes }
-}
-
-/** No node of another host answers. Either all are down, or this host is cut off, or its node is refused by the others and does not know them. */
-function isAlone(nodes: readonly Surveyed[], own: readonly OwnNode[]): boolean {
-  const others = othersOf(nodes, own)
-  return (others.length === 0 ? nodes : others).every(({ answer, linked }) => answer === null && linked === null)
-}
-
-function othersOf(nodes: readonly Surveyed[], own: readonly OwnNode[]): readonly Surveyed[] {
-  return nodes.filter(({ node, cluster }) => !own.some((one) => one.node === node && one.cluster === cluster))
-}
-
-export async function loadSilentHost() {
-  const loaded = await import('./silent-host.ts')
-  // That bundle has its own copy of each module.
-  loaded.nameLookups.resolver = nameLookups.resolver
-  return loaded
-}
-
-/** Adds what this host shows about its own silent nodes. */
-async function withReasons(survey: Survey, own: readonly OwnNode[]): Promise<Survey> {
-  let { asked, nodes } = survey
-  for (const one of own) {
-    const told = asked.find(({ url }) => url === one.url)
-    if (told?.answer !== null) continue
-    const { blockersOf, hasProcess } = await loadSilentHost()
-    const runs = hasProcess(one)
-    const blockers = runs ? [] : blockersOf(one, Date.now())
-    // A node opens its API only after it has recovered, or has rolled forward from an archive.
-    const starts = told.silence === 'refused' && runs
-    const explained = (why: string) =>
-      [why, ...blockers.map((found) => found.why), 'its log says more: journalctl -u baton'].join('; ')
-    const { cluster, node, url } = one
-    const known = nodes.find((other) => other.node === node && other.cluster === cluster)
-    const silent = known ?? { cluster, node, url, site: null, answer: null, why: told.why, linked: null }
-    const seen = {
-      ...silent,
-      why: explained(silent.why),
-      silence: starts ? 'starts' : blockers.length > 0 ? 'refused' : told.silence,
-      blockers,
-    } as const
-    asked = asked.map((other) => (other === told ? { ...told, why: explained(told.why) } : other))
-    if (silent.answer === null) nodes = known === undefined ? [...nodes, seen] : nodes.with(nodes.indexOf(known), seen)
-  }
-  return { asked, nodes }
 }
 
 /** One object for each node that was asked. The first one also has the whole network. */

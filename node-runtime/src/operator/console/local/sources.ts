@@ -1,36 +1,30 @@
-/** Asks the control plane and the nodes for `baton console`, with the tokens that the browser never gets. */
+/** A survey with the tokens of an operator, and requests to the control plane and to the best nodes that it has found. The browser never gets the tokens. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { NodeFacts, Overview, Silence } from '@baton/shared/insight/overview'
+import type { Overview } from '@baton/shared/insight/overview'
 import { z } from 'zod'
 import { rankOf, type Stale } from '../../../api/stale.ts'
-import { ApiToken } from '../../../client/api-token.ts'
-import { Endpoint, type EndpointOptions } from '../../../client/endpoint.ts'
-import { KnownNetwork } from '../../../client/known-network.ts'
+import type { Endpoint } from '../../../client/endpoint.ts'
 import { AuthorityHttp } from '../../../platform/http/authority-http.ts'
 import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { inert } from '../../../platform/text/inert.ts'
-import { silenceAt } from '../../status/ask-node.ts'
+import { endpointOf } from '../../status/ask-node.ts'
+import { type SurveyOptions, Surveyor } from '../../status/survey.ts'
 import type { LocalOverview, Operator } from '../protocol.ts'
-import { mergeOverviews } from './merge.ts'
 import { overviewSchema } from './overview-schema.ts'
 
-export interface SourcesOptions {
+export interface SourcesOptions extends SurveyOptions {
   /** Null: only nodes are asked. */
   readonly authorityUrl: string | null
   /** Of one network; at most one for each cluster. */
   readonly tokens: readonly { readonly text: string; readonly operator: Operator }[]
-  /** More nodes are learned from the answers, unless `onlyGiven` is set. */
-  readonly urls: readonly string[]
-  readonly onlyGiven?: boolean
-  readonly credentials: Pick<EndpointOptions, 'tls'> & { readonly token?: string | undefined }
+  readonly credentials: NonNullable<SurveyOptions['credentials']>
 }
 
 type Look = Omit<LocalOverview, 'operators' | 'demo'>
 
-/** How long an overview waits for a node, and for the control plane. */
-const NODE_LOOK_MS = 2_000
+const RECORD_MS = 2_000
 const AUTHORITY_LOOK_MS = 4_000
 const READ_MS = 5_000
 /** Records that differ by less count as equal, so that the page does not jump between nodes. */
@@ -41,25 +35,22 @@ const recordSchema = z.looseObject({ knownMs: z.number() })
 
 export class Sources {
   readonly #options: SourcesOptions
-  #known: KnownNetwork
-  readonly #apiToken: ApiToken
+  readonly #surveyor: Surveyor
   readonly #endpoints = new Map<string, Endpoint>()
-  readonly #silent = new Map<Endpoint, Silence | undefined>()
-  /** API25: what each node has said of itself with its last overview. */
-  readonly #stale = new Map<Endpoint | undefined, Stale | null>()
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
   #tokens: SourcesOptions['tokens']
   #refusal: BatonError | null = null
   /** The nodes that answered last time; those that know the present state first. */
-  #readers: readonly Endpoint[] = []
-  #network: string | undefined
+  #readers: readonly { readonly url: string; readonly stale: Stale | null }[]
+  /** MJ1: the address of the control plane, if it is that of an arbiter node. */
+  #arbiterNode: readonly string[] = []
 
   constructor(options: SourcesOptions) {
     this.#options = options
     this.#tokens = options.tokens
-    this.#network = options.tokens[0]?.operator.network
-    this.#apiToken = new ApiToken(options.credentials, options.urls)
-    this.#known = new KnownNetwork(null, options.urls, options.credentials.tls !== undefined)
+    this.#readers = options.urls.map((url) => ({ url, stale: null }))
+    const network = options.tokens[0]?.operator.network
+    this.#surveyor = new Surveyor({ ...options, network, nodesMax: LIMITS.consoleNodes })
   }
 
   get operators(): LocalOverview['operators'] {
@@ -68,51 +59,40 @@ export class Sources {
 
   /** API25: why even the best node of the last look cannot know the present state. */
   get stale(): Stale | null {
-    return this.#stale.get(this.#readers[0]) ?? null
+    return this.#readers[0]?.stale ?? null
   }
 
-  /** @throws BatonError when nobody answers */
+  /** @throws BatonError when nobody gives an overview */
   async look(): Promise<Look> {
-    const asked = this.#answering()
-    const known = this.#endpoints.size
-    const [central, ...answers] = await Promise.allSettled([
-      this.#centralOverview(),
-      ...asked.map((node) => this.#overviewOf(node)),
-    ])
-    if (this.#known.urls.length === 0 && central.status === 'rejected' && isFromNode(central.reason)) {
-      this.#known = new KnownNetwork(null, [this.#options.authorityUrl!], this.#options.credentials.tls !== undefined)
-      return this.look()
-    }
-    const seen = [central, ...answers].flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []))
-    if (seen.length === 0) {
-      const errors = [central, ...answers].flatMap((one) => (one.status === 'rejected' ? one.reason : []))
-      throw errors[Number(central.status === 'rejected' && isFromNode(central.reason))]
-    }
-    const merged = mergeOverviews(seen)
-    const heights = answers.flatMap((one, index) =>
-      one.status === 'fulfilled' ? { node: asked[index]!, height: one.value.chain?.height ?? 0 } : [],
+    const central = this.#centralOverview()
+    const failed = central.then(
+      () => null,
+      (error: Error) => error,
     )
-    const isBehind = ({ height }: { height: number }) => Number(height < (merged.chain?.height ?? 0) - LIMITS.lagBlocks)
-    const rank = ({ node }: { node: Endpoint }) => rankOf(this.#stale.get(node) ?? null)
-    this.#readers = heights.sort((a, b) => rank(a) - rank(b) || isBehind(a) - isBehind(b)).map(({ node }) => node)
-    // Masters first, so that every cluster is among the nodes that are asked.
-    const nodes = merged.clusters
-      .flatMap((facts) => facts.nodes)
-      .sort((a, b) => Number(b.role === 'master') - Number(a.role === 'master'))
-    await this.#known.learn(
-      [],
-      nodes.flatMap(({ apiAddress }) => apiAddress ?? []),
+    const { asked, nodes, overview } = await this.#surveyor.survey(
+      this.#arbiterNode,
+      central.catch(() => null),
     )
-    if (this.#nodes().length > known) return this.look()
-    const clusters = merged.clusters.map((facts) => ({
-      ...facts,
-      nodes: facts.nodes.map((one) => this.#withSilence(one)),
-    }))
-    return {
-      ...merged,
-      clusters,
-      controlPlaneError: central.status === 'rejected' ? (central.reason as Error).message : null,
+    const error = await failed
+    const seeing = nodes.flatMap(({ url, answer }) =>
+      answer?.overview ? { url: url!, stale: answer.stale, height: answer.status.height } : [],
+    )
+    if (seeing.length === 0 && (error !== null || this.#options.authorityUrl === null)) {
+      if (error !== null && !isFromNode(error)) throw error
+      if (error !== null && this.#arbiterNode.length === 0) {
+        this.#arbiterNode = [this.#options.authorityUrl!]
+        return this.look()
+      }
+      throw asked[0]?.cause ?? noOverviewAt(asked[0]!.url)
     }
+    const isBehind = ({ height }: { height: number }) =>
+      Number(height < (overview.chain?.height ?? 0) - LIMITS.lagBlocks)
+    const place = ({ url }: { url: string }) => asked.findIndex((one) => one.url === url) + 1 || asked.length + 1
+    if (seeing.length > 0)
+      this.#readers = seeing.sort(
+        (a, b) => rankOf(a.stale) - rankOf(b.stale) || isBehind(a) - isBehind(b) || place(a) - place(b),
+      )
+    return { ...overview, controlPlaneError: error?.message ?? null }
   }
 
   /** Asks one node after another, because a node may lack old blocks, the newest one, or the index. @throws BatonError of a node */
@@ -143,7 +123,7 @@ export class Sources {
 
   /** The availability as that node tells it which knows most of the period. @throws BatonError of a node */
   async longestRecord(path: string): Promise<unknown> {
-    const asked = this.#firstReaders().map((node) => node.request({ method: 'GET', path, withinMs: NODE_LOOK_MS }))
+    const asked = this.#firstReaders().map((node) => node.request({ method: 'GET', path, withinMs: RECORD_MS }))
     const records = (await Promise.allSettled(asked)).flatMap((one) =>
       one.status === 'fulfilled' ? (recordSchema.safeParse(one.value).data ?? []) : [],
     )
@@ -181,67 +161,30 @@ export class Sources {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#endpoints.values()].map((node) => node.close()))
+    await Promise.all([this.#surveyor, ...this.#endpoints.values()].map((one) => one.close()))
   }
 
-  /** Whether a node is down, hangs or is out of reach, as `baton status` finds it. */
-  #withSilence(facts: NodeFacts): NodeFacts {
-    const [, silence] = [...this.#silent].find(([{ url }]) => url.endsWith(`//${facts.apiAddress}`)) ?? []
-    return facts.up || silence === undefined ? facts : { ...facts, silence }
-  }
-
+  /** With connections of their own, so that slow reads cannot make a node look silent. */
   #firstReaders(): readonly Endpoint[] {
-    return (this.#readers.length > 0 ? this.#readers : this.#nodes()).slice(0, LIMITS.consoleReadAttempts)
+    return this.#readers.slice(0, LIMITS.consoleReadAttempts).map(({ url }) => {
+      const { tls } = this.#options.credentials
+      if (!this.#endpoints.has(url)) this.#endpoints.set(url, endpointOf(url, this.#surveyor.token, tls, READ_MS))
+      return this.#endpoints.get(url)!
+    })
   }
 
   async #centralOverview(): Promise<Overview | null> {
-    if (this.#options.authorityUrl === null) return null
+    const { authorityUrl, tokens } = this.#options
+    if (authorityUrl === null) return null
     if (this.#tokens.length === 0 && this.#refusal !== null) throw this.#refusal
-    const answer = await this.ask(null, `/v1/networks/${this.#network}/overview`, { answerMs: AUTHORITY_LOOK_MS })
-    return this.#checked(answer, this.#options.authorityUrl)
-  }
-
-  async #overviewOf(node: Endpoint): Promise<Overview> {
-    const began = performance.now()
-    try {
-      const overview = this.#checked(
-        await node.request({
-          method: 'GET',
-          path: '/v1/overview',
-          withinMs: NODE_LOOK_MS,
-          onSaid: ({ stale }) => this.#stale.set(node, stale),
-        }),
-        node.url,
-      )
-      this.#silent.delete(node)
-      return overview
-    } catch (error) {
-      this.#silent.set(node, await silenceAt(node.url, performance.now() - began))
-      throw error
-    }
-  }
-
-  /** The nodes to wait for. Silent ones, such as those behind the firewall of another member, are asked on the side until they answer. */
-  #answering(): readonly Endpoint[] {
-    const answering = this.#nodes().filter((node) => !this.#silent.has(node))
-    if (answering.length === 0) return this.#nodes()
-    for (const node of this.#silent.keys()) this.#overviewOf(node).catch(() => undefined)
-    return answering
-  }
-
-  #checked(answer: unknown, url: string): Overview {
+    const network = tokens[0]?.operator.network
+    const answer = await this.ask(null, `/v1/networks/${network}/overview`, { answerMs: AUTHORITY_LOOK_MS })
     const { data } = overviewSchema.safeParse(answer)
-    this.#network ??= data?.network
-    if (data !== undefined && data.network === this.#network) return inert(data)
-    throw new BatonError('UNREACHABLE', `${url} does not answer with an overview of ${this.#network ?? 'a network'}`)
+    if (data === undefined || data.network !== network) throw noOverviewAt(authorityUrl)
+    return inert(data)
   }
+}
 
-  #nodes(): readonly Endpoint[] {
-    for (const url of this.#known.urls.slice(0, LIMITS.consoleNodes)) {
-      if (this.#endpoints.has(url) || (this.#options.onlyGiven && !this.#known.isGiven(url))) continue
-      const shown = { tls: this.#options.credentials.tls, token: this.#apiToken }
-      this.#endpoints.set(url, new Endpoint(url, { connections: 4, attemptMs: READ_MS, ...shown }))
-    }
-    return [...this.#endpoints.values()]
-  }
+function noOverviewAt(url: string): BatonError {
+  return new BatonError('UNREACHABLE', `${url} does not answer with an overview of the network`)
 }
