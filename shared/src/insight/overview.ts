@@ -58,7 +58,7 @@ export interface NodeFacts {
   readonly takeover?: Takeover | undefined
   /** Whether it is heard now. */
   readonly up: boolean
-  /** Only `baton status` tries a connection, and only on the node's own host can it find `blockers`. */
+  /** Only a survey tries a connection, and only on the node's own host can it find `blockers`. */
   readonly silence?: Silence | undefined
   readonly blockers?: readonly Blocker[] | undefined
   /** How long the control plane has not heard it, itself or through other nodes. Nodes do not tell. */
@@ -107,8 +107,8 @@ export interface ClusterFacts extends ErrorLists {
   readonly nodes: readonly NodeFacts[]
   readonly recovering: boolean
   readonly frozen: string | null
-  /** How long ago an operator has confirmed the fencing, if no grant has followed. */
-  readonly fencedMsAgo?: number
+  /** RG6: an operator has confirmed the fencing, and that still counts. */
+  readonly isFenced?: boolean
   readonly pause: PauseView | null
   readonly switchover: SwitchoverView | null
   readonly orders: readonly OrderView[]
@@ -300,7 +300,6 @@ export function registryFacts(
     nodes,
     recovering,
     frozen,
-    ...(view.fencedAt !== undefined && { fencedMsAgo: now - view.fencedAt }),
     pause: paused,
     switchover,
     orders,

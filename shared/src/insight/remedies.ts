@@ -136,7 +136,7 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
   if (reasons.includes('frozen')) return endFreeze(facts)
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
-  const needsFencing = reasons.includes('needs-fencing') && !isFenced(facts)
+  const needsFencing = reasons.includes('needs-fencing') && !facts.isFenced
   const override = overrideOf(overview, facts, needsFencing)
   const down = nodes.filter(({ up }) => !up)
   const lastResort = override === null ? [] : [fence(facts), override]
@@ -156,7 +156,7 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
 /** RG6: what a cluster without a complete log needs for its recovering grant. Null: only time. */
 export function beforeRecovery(place: InCluster): Remedy | null {
   const facts = place.cluster
-  if (isFenced(facts)) return null
+  if (facts.isFenced) return null
   const { cluster, policy } = facts
   const down = nodesOf([facts]).filter(({ up }) => !up)
   const confirm = [fence(facts), operate(cluster, 'recovery confirm-fenced')]
@@ -164,11 +164,6 @@ export function beforeRecovery(place: InCluster): Remedy | null {
   if (down.length > 0) return reviveFirst(down, ofPolicy)
   const obstacle = ofObstacle(place, place.next)
   return obstacle ?? (ofPolicy.length > 0 ? remedy(ofPolicy, [settle([facts])]) : null)
-}
-
-/** RG6: the confirmation is given, and the grant may still come. After that time, the confirmation may have lapsed. */
-function isFenced({ fencedMsAgo = Infinity, policy }: ClusterFacts): boolean {
-  return fencedMsAgo < 2 * policy.recoverAfterMs
 }
 
 /** RG13: the registry restores itself when every node answers, also an evicted one. */
@@ -184,12 +179,16 @@ function fence({ nodes }: ClusterFacts): Step {
 }
 
 /** The command with which an operator lets the cluster go on without its lost nodes. */
-function overrideOf(overview: Overview, { cluster, nodes }: ClusterFacts, needsFencing: boolean): Step | null {
+function overrideOf(
+  overview: Overview,
+  { cluster, nodes, isFenced }: ClusterFacts,
+  needsFencing: boolean,
+): Step | null {
   const stuck = nodes.find((node) => hasAlert(node, 'recovery-stuck'))
   // RC5: only `continue` waits until the master has the blocks of the other nodes.
   const isBehind = (stuck?.height ?? Infinity) < lastBlockIn(overview.clusters)
   if (stuck !== undefined) return operate(cluster, isBehind ? 'recovery continue' : 'recovery end')
   const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
   if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
-  return needsFencing || waiting !== undefined ? operate(cluster, 'recovery confirm-fenced') : null
+  return needsFencing || (waiting !== undefined && !isFenced) ? operate(cluster, 'recovery confirm-fenced') : null
 }

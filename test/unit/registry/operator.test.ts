@@ -1,6 +1,5 @@
 import type { LogIndex } from '@baton/shared/base/ids'
 import { viewOf } from '@baton/shared/core/mastership/registry/view'
-import { registryFacts } from '@baton/shared/insight/overview'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, lostCluster, outcomeOf, POLICY, REQUEST } from './fixture.ts'
 
@@ -63,18 +62,14 @@ describe('confirm-fenced', () => {
     expect(cluster.registry.fenced).toBeNull()
   })
 
-  test('[RG6, DG4] is known to the diagnosis until the grant', () => {
+  test('[RG6, DG4] is in the view until the grant', () => {
     const cluster = lostCluster({ recovery: 'operator' })
-    const ageAt = (now: number) => {
-      const view = viewOf(cluster.registry, {} as never)
-      return registryFacts(view, { now: now as never, since: null }, () => ({ obstacles: [] }) as never).fencedMsAgo
-    }
-    expect(ageAt(0)).toBeUndefined()
+    const fencedAt = () => viewOf(cluster.registry, {} as never).fencedAt
+    expect(fencedAt()).toBeUndefined()
     cluster.operator({ act: 'confirm-fenced' })
-    const later = cluster.registry.fenced!.at! + 700
-    expect(ageAt(later)).toBe(700)
+    expect(fencedAt()).toBe(cluster.registry.fenced!.at)
     expect(cluster.claim(C, LOST)).toEqual({ ok: true })
-    expect(ageAt(later)).toBeUndefined()
+    expect(fencedAt()).toBeUndefined()
   })
 
   test('[RG6] applies only to the recorded token', () => {

@@ -2,7 +2,8 @@
 
 import type { ClusterId, Credential, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
-import { isGivenUp, tipHeight } from '@baton/shared/core/node/state'
+import { stillCounts } from '@baton/shared/core/mastership/registry/eligibility/permissions'
+import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { POLICY_SINCE } from '@baton/shared/formats/peer-messages'
@@ -60,7 +61,7 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
       const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) =>
         see(host, sources, node),
       )
-      return { ...known, ...own, source: 'member' }
+      return { ...known, ...own, source: 'member', isFenced: isFenced(state, host.clock.now(), at) }
     }
     const held = state.peers.masterships.get(known.cluster)
     const master = held === undefined ? null : { node: held.node, epoch: held.epoch, since: grantedAt(held.credential) }
@@ -82,6 +83,15 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
     roundTrips: [{ site: config.site, ...readStatus('roundTrips')! }],
     dialers: dialersOf(host, sources),
   }
+}
+
+/** RG6, as the arbiter decides it. That may have started as late as the session of this node. */
+function isFenced(state: NodeState, now: number, wallNow: number): boolean {
+  const { view, authority, peers, config } = state.election
+  if (view?.fencedAt === undefined) return false
+  const worked = [...peers.values()].map(({ asMaster }) => asMaster?.at ?? -Infinity)
+  const idleMs = isLeading(state) ? 0 : now - Math.max(authority.upSince, ...worked)
+  return stillCounts(wallNow - view.fencedAt, idleMs, config)
 }
 
 /** Only the asked node has alerts here. */

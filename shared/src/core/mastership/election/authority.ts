@@ -27,7 +27,7 @@ export function onChallenged(step: CurrentStep, { challenge }: Input<'challenged
 }
 
 export function onAuthorityUp(step: CurrentStep): void {
-  setState(step, { authority: { ...step.state.authority, linkUp: true } })
+  setState(step, { authority: { ...step.state.authority, linkUp: true, upSince: step.now } })
   sendReport(step)
   hastenClaim(step, true)
 }

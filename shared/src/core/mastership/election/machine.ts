@@ -45,6 +45,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
     peers: new Map(),
     authority: {
       linkUp: false,
+      upSince: never,
       answeredAt: null,
       wasStalled: false,
       roundTripMs: null,

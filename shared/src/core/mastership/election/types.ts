@@ -117,6 +117,8 @@ export interface FitnessSince {
 
 export interface AuthorityLink {
   readonly linkUp: boolean
+  /** When the last session began. */
+  readonly upSince: Instant
   /** When the newest answered report was *sent*; null before the first answer. */
   readonly answeredAt: Instant | null
   /** That report said `stalled`, so the arbiter does not count it as a sign of a master (RG3). */

@@ -3,6 +3,7 @@
 import { assert } from '@baton/shared/base/assert'
 import type { Clock } from '@baton/shared/base/clock'
 import type { ActiveAlert } from '@baton/shared/core/mastership/registry/alerts'
+import { permissionsInForce } from '@baton/shared/core/mastership/registry/eligibility/permissions'
 import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { recordedPolicy } from '@baton/shared/core/mastership/registry/policy'
@@ -70,6 +71,7 @@ export class Insight {
         ...known,
         ...recorded,
         frozen,
+        isFenced: permissionsInForce(registry, hearing, { now: clock.now(), wallClock: times.now }).fenced !== null,
         ...policyFacts(recordedPolicy(registry)),
         graceMs: Math.max(0, Math.ceil(graceMs)),
       },

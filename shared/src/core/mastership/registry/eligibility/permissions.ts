@@ -15,9 +15,12 @@ export function permissionsInForce(
   const counts = (word: OperatorWord | null) => {
     // Without a date, only a master that works ends it.
     if (word?.at === undefined) return masterWorkedAt === undefined
-    const ageMs = wallClock - word.at
-    const hasPassed = ageMs - (now - (masterWorkedAt ?? startedAt)) >= policy.recoverAfterMs
-    return !hasPassed && ageMs < LIMITS.permissionMs
+    return stillCounts(wallClock - word.at, now - (masterWorkedAt ?? startedAt), policy)
   }
   return { fenced: counts(fenced) ? fenced : null, dataLoss: counts(dataLoss) ? dataLoss : null }
+}
+
+/** @param idleMs for how long no master is known to have worked */
+export function stillCounts(ageMs: number, idleMs: number, policy: { readonly recoverAfterMs: number }): boolean {
+  return ageMs - idleMs < policy.recoverAfterMs && ageMs < LIMITS.permissionMs
 }
