@@ -141,7 +141,11 @@ function acrossCuts(overview: Overview, loss: Loss): readonly ClusterOutcome[] {
     const links = able.filter((other) => stayLinked(one, other.one, loss)).map((other) => other.one.node)
     return { ...voter, node: one.node, links }
   })
-  const side = bestSide(voters, needed, overview.preferredSite ?? null)
+  // Without a side, one master that reaches a quorum passes the votes on between the others.
+  const steady = clusters.flatMap(({ alone, master }) => (alone.outcome === 'unaffected' ? master! : []))
+  const stars = steady.map((hub) => steady.filter((other) => stayLinked(hub, other, loss)))
+  const side =
+    bestSide(voters, needed, overview.preferredSite ?? null) ?? stars.find(({ length }) => length >= needed) ?? null
   const isKnown = side !== null || overview.clusters.every(knowsRegistry)
   const onSide = able.filter(({ one }) => side?.some(({ node }) => node === one.node))
   const isNew = masters.some((a) => masters.some((b) => reachEachOther(a, b) && !stayLinked(a, b, loss)))

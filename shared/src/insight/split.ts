@@ -2,7 +2,6 @@
 
 import type { SiteId } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
-import { quorum } from '../base/quorum.ts'
 import type { LostSide, Split } from '../wire/split.ts'
 import { NO_LOSS, type StopReason } from './cluster-outcome.ts'
 import { explainLoss, type LossExplanation } from './loss.ts'
@@ -17,7 +16,7 @@ export function splitOf(overview: Overview): Split | null {
   const isCut = now.clusters.some(({ outcome, reasons }) => outcome === 'moves' || reasons.includes('no-side'))
   const { pairs, cutOff } = mastersApart(overview)
   // One host, or one link, is no split.
-  const isLocal = cutOff !== null || pairs.length === 1 || (now.chain === 'stops' && mayDecideAtOneMaster(overview))
+  const isLocal = cutOff !== null || pairs.length === 1
   // A master that has just died counts as running for some seconds, but names no links.
   const isOneSided = pairs.length > 0 && pairs.every((pair) => pair.some(({ links }) => links === undefined))
   if (parted.length === 0 && (!isCut || isOneSided || isLocal || now.chain === 'continues')) return null
@@ -27,14 +26,6 @@ export function splitOf(overview: Overview): Split | null {
     side: now.side,
     running: running.map(({ node }) => node),
   }
-}
-
-/** A master that has links with a quorum can decide blocks, although the others have no links with each other. */
-function mayDecideAtOneMaster(overview: Overview): boolean {
-  const voters = votersOf(overview)
-  const masters = voters.flatMap(({ nodes }) => nodes.filter(({ role, up }) => role === 'master' && up))
-  const hasQuorum = (a: NodeFacts) => masters.filter((b) => reachEachOther(a, b)).length >= quorum(voters.length)
-  return overview.chain?.stands === false && masters.some(hasQuorum)
 }
 
 export interface MastersApart {

@@ -319,11 +319,13 @@ test.each([
   ['yx yx zx', 'stalls'],
   ['yy xz zx', 'stalls'],
   ['yx yx zx zx', 'stalls'],
+  ['yy xx zz', 'continues'],
+  ['yy yy xx zz zz', 'continues'],
   ['yy yz zz', 'stops'],
 ])('[DR7, SP2] with the nodes at %s and y cut from z, the chain %s, as calculated', (layout, chain) => {
   const sites = layout.split(' ')
   expect(explainLoss(laidOut(sites), { ...NO_LOSS, cut: ['y', 'z'] }).chain).toBe(chain)
   const world = twoSites({ clusters: sites.length, siteOf: (cluster, node) => sites[cluster]![node]! })
   split(world, 'y', 'z')
-  expect(writesWithin(world, 10_000), describeWorld(world)).toBe(chain === 'stalls')
+  expect(writesWithin(world, 10_000), describeWorld(world)).toBe(chain !== 'stops')
 })
