@@ -2,7 +2,7 @@
 
 import type { ClusterId, NodeId } from '../base/ids.ts'
 import { holdsVote } from '../core/mastership/registry/operators/explain-wait.ts'
-import { successors } from '../core/mastership/succession.ts'
+import { firstClaimants, successors } from '../core/mastership/succession.ts'
 import { patienceMs } from '../formats/genesis/waits.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
 
@@ -46,6 +46,8 @@ export interface ClusterOutcome {
     | 'unknown'
   /** The master afterwards. A standby with a longer log wins in its place (EL4). */
   readonly master: NodeId | null
+  /** Of a failover: the standbys that have no link with `master`, and win in its place if they claim first (EL4). */
+  readonly rivals?: readonly NodeId[]
   /** How long the cluster does not vote; for a recovery, the shortest time. Null: it stops, or nobody knows. */
   readonly silentMs: number | null
   /** Of a recovery with a log at hand: when it ends if the chain stands still. */
@@ -132,7 +134,12 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
     const fallback = waits?.fallbackMs === undefined ? {} : { fallbackMs: silentMs + waits.fallbackMs }
     return { ...goesOn('recovers', next, silentMs), ...fallback }
   }
-  return goesOn(master === undefined ? 'fails-over' : drops ? 'drops-standby' : 'unaffected', next, silentMs)
+  if (master !== undefined) return goesOn(drops ? 'drops-standby' : 'unaffected', next, silentMs)
+  const [, ...rivals] = firstClaimants(standbys.filter(hasArbiter), (a, b) => stayLinked(a, b, loss))
+  return {
+    ...goesOn('fails-over', next, silentMs),
+    ...(rivals.length > 0 && { rivals: rivals.map(({ node }) => node) }),
+  }
 }
 
 /** A silent link stays open for some seconds, but the master already waits for this standby. */

@@ -138,6 +138,10 @@ export const explanationSchema = z
     cluster: z.string(),
     couldFailOver: z.boolean().openapi({ description: 'Whether a standby could take over if the master failed now.' }),
     to: z.string().nullable(),
+    rivals: z
+      .array(z.string())
+      .optional()
+      .openapi({ description: 'The standbys without a link to `to`. The first claim wins.' }),
     lines: z.array(z.string()).openapi({ description: 'Explanation for operators, most urgent first.' }),
     candidates: z.array(z.object({ node: z.string(), inSyncSet: z.boolean(), missing: z.array(z.string()) })),
     switchover: z.object({ to: z.string().nullable(), why: z.string().nullable() }),

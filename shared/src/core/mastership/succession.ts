@@ -25,3 +25,8 @@ export function successors<One extends Candidate>(
       (a.node < b.node ? -1 : a.node > b.node ? 1 : 0),
   )
 }
+
+/** A candidate waits only for better ones that it reaches. So these claim at the same time, and the first claim wins. @param ordered the best first */
+export function firstClaimants<One>(ordered: readonly One[], areLinked: (a: One, b: One) => boolean): One[] {
+  return ordered.filter((one, at) => !ordered.slice(0, at).some((better) => areLinked(better, one)))
+}

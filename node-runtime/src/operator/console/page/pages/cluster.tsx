@@ -128,7 +128,7 @@ function OneCluster({ seen, facts }: Shown) {
 
 function Readiness({ seen, facts }: Shown) {
   const { cluster: texts, diagnosis } = t()
-  const { cluster, outcome, master, silentMs, reasons } = withoutMaster(seen, facts)
+  const { cluster, outcome, master, rivals = [], silentMs, reasons } = withoutMaster(seen, facts)
   if (outcome === 'unknown')
     return (
       <Verdict tone="plain" says={texts.unknown(cluster)}>
@@ -137,7 +137,7 @@ function Readiness({ seen, facts }: Shown) {
     )
   if (outcome === 'fails-over')
     return (
-      <Verdict tone="good" says={texts.yes(cluster, master!)}>
+      <Verdict tone="good" says={texts.yes(cluster, [master, ...rivals].join(' / '))}>
         {texts.when(facts.master!.node, span(silentMs!))}
       </Verdict>
     )

@@ -4,6 +4,7 @@ import { formatToken, type Instant, type NodeId } from '../../../../base/ids.ts'
 import { describeLag, describePolicy } from '../../../../formats/genesis/cluster-policy.ts'
 import { type ErrorLists, listsAt } from '../../../../formats/node-errors.ts'
 import { areLinked } from '../../placement/sides.ts'
+import { firstClaimants } from '../../succession.ts'
 import { electionRefusal, hasRestarted, logIsShort, successorsIn } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
@@ -31,6 +32,8 @@ export interface Explanation extends ErrorLists {
   /** Whether a standby could take over if the master died now. */
   readonly couldFailOver: boolean
   readonly to: NodeId | null
+  /** EL4: the standbys that have no link with `to`, and take over in its place if they claim first. Missing if there are none, and before 0.6.0. */
+  readonly rivals?: readonly NodeId[]
   /** Sentences for an operator, the most urgent first. */
   readonly lines: readonly string[]
   /** All nodes except the master, those of the sync set first. */
@@ -68,8 +71,13 @@ export function explain(
   }
   const candidates = candidatesOf(registry, hearing, context, ofEngine)
   const blocked = blockers(registry, hearing, context)
-  const able = candidates.find(({ missing }) => missing.length === 0) ?? null
-  const to = blocked.length === 0 ? (able?.node ?? null) : null
+  const able = blocked.length === 0 ? candidates.filter(({ missing }) => missing.length === 0) : []
+  const linkable = able.map(({ node }) => ({
+    node,
+    links: freshReport(registry, hearing, node, context.now)?.links ?? null,
+  }))
+  const heirs = firstClaimants(linkable, areLinked).map(({ node }) => node)
+  const [to = null, ...rivals] = heirs
   const heard = masterLastHeard(registry, hearing)
   const masterHeardMs = heard === null ? null : Math.round(context.now - heard)
   const wait = reportedWait(registry, hearing, registry.master, context.now)
@@ -78,8 +86,9 @@ export function explain(
   return {
     couldFailOver: to !== null,
     to,
+    ...(rivals.length > 0 && { rivals }),
     lines: [
-      ...verdict(registry, to, candidates, blocked, masterHeardMs, isWaiting, whyNoneIsReady),
+      ...verdict(registry, heirs, candidates, blocked, masterHeardMs, isWaiting, whyNoneIsReady),
       ...waitLines(registry, hearing, context),
       ...cutLines(registry, hearing, context),
       ...lost,
@@ -223,14 +232,15 @@ function blockers(registry: FoundedRegistry, hearing: Hearing, { now, wallClock 
 
 function verdict(
   { cluster, master, policy }: FoundedRegistry,
-  to: NodeId | null,
+  heirs: readonly NodeId[],
   candidates: readonly CandidateView[],
   blocked: readonly string[],
   heardMs: number | null,
   isWaiting: boolean,
   whyNoneIsReady: string,
 ): readonly string[] {
-  if (to !== null) {
+  if (heirs.length > 0) {
+    const to = heirs.length === 1 ? heirs[0] : `${heirs.join(' or ')} (they have no link, so the first claim wins)`
     if (isWaiting) return [`Yes: if ${master} dies, ${to} takes over. But ${cluster} does not vote now.`]
     const silent = span(policy.masterTtlMs)
     return [`Yes: if ${master} dies, ${to} takes over at once; if ${master} only stops responding, within ${silent}.`]
