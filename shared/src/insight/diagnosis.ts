@@ -7,7 +7,7 @@ import { findProblems, type Problem } from './find-problems.ts'
 import { explainLoss } from './loss.ts'
 import { hasWholeView } from './network-findings.ts'
 import { hasLostLog, hasRunningMaster } from './node-state.ts'
-import { type ClusterFacts, controlPlaneAnswers, type Overview, votersOf } from './overview.ts'
+import { type ClusterFacts, controlPlaneAnswers, type NodeFacts, type Overview, votersOf } from './overview.ts'
 import { mastersApart } from './split.ts'
 import { type Voting, validatorOf, votes } from './voting.ts'
 
@@ -72,14 +72,15 @@ function diagnoseNetwork(overview: Overview): Diagnosis {
   const lacksVotes = silent.length > 0 || chain === 'stands'
   const hasControlPlane = controlPlaneAnswers(overview)
   const problems = findProblems({ overview, chain, lacksVotes, outcomes: now, hasControlPlane, cutOff })
-  const unheard = voters.filter(({ nodes }) => nodes.some(({ up }) => !up))
+  // A node whose host has refused a connection does not vote elsewhere.
+  const mayRun = ({ up, silence }: NodeFacts) => !up && silence !== 'refused'
+  const unheard = voters.filter(({ nodes }) => nodes.length === 0 || nodes.some(mayRun))
   const hasPartialView = !hasWholeView(overview) && clusters.some(({ nodes }) => nodes.some(({ up }) => up))
-  const isAlone = problems.some(({ code }) => code === 'alone')
   return {
     overview,
     chain,
     side: chain === 'moves' && split?.state === 'continues' ? split.side : [],
-    mayMoveElsewhere: chain !== 'moves' && hasPartialView && (isAlone || unheard.length >= quorum(voters.length)),
+    mayMoveElsewhere: chain !== 'moves' && hasPartialView && unheard.length >= quorum(voters.length),
     silent: silent.map(({ cluster }) => cluster),
     hasEngine: clusters.some(({ nodes }) => nodes.some(({ engine }) => engine !== undefined)),
     problems,

@@ -73,7 +73,6 @@ afterEach(async () => {
 const url = (index: number) => `127.0.0.1:${apis[index]!.address.port}`
 const NETWORK = `No other member is heard by c1-n1, c1-n2.
 It is unknown whether the chain moves: height 9, last block 0.4 s ago.
-Perhaps only the nodes that answer are cut off, and the chain moves without them: check from another site too.
 To do: Fix the network of c1-n1, c1-n2: links, firewalls and proxies. Start c2-n1, c2-n2.
 
 CLUSTER  NODE   SITE  ROLE     EPOCH  HEIGHT  LAG  SYNC SET  HEALTH
@@ -124,8 +123,17 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     known = { ...known, nodes: [known.nodes[0]!, ...others] }
     const { stdout } = await runBaton(['status'], { cwd: folder })
     expect(stdout).toMatch(/^No other member is heard by c1-n1\.\nIt is unknown whether the chain moves/)
-    expect(stdout).toContain('Perhaps only the nodes that answer are cut off')
+    expect(stdout, 'no chain moves without c1').not.toContain('Perhaps only the nodes that answer are cut off')
     expect(stdout).not.toContain('no master')
+  })
+
+  it('[DG4] names the configured peers whose hosts refuse, if no node answers', async () => {
+    const peer = (node: string, address: string) => `{ node = "${node}", cluster = "c1", address = "${address}" }`
+    const peers = `peers = [${peer('c1-n2', '127.0.0.1:1')}, ${peer('c1-n3', url(1))}]`
+    writeFileSync(join(folder, 'baton.toml'), `node = "c1-n1"\ncluster = "c1"\n${peers}\nlisten.api = "127.0.0.1:1"`)
+    const { stdout } = await runBaton(['status'], { cwd: folder })
+    expect(stdout).toMatch(/Start c1-n1\..*Start c1-n2\./s)
+    expect(stdout).not.toContain('c1-n3')
   })
 
   it('does not call a node silent whose API is closed, but whose links are open', async () => {

@@ -693,3 +693,11 @@ test.each([
   const { problems } = diagnose(overviewOf({ c1: ARBITERS, 'c1-n2': alerts('differs-from-network'), 'c1-n3': other }))
   expect(problems.find(({ subject }) => subject === 'c1-n2')!.plan.steps).toMatchObject([{ act, on: ['c1-n3'] }])
 })
+
+test('[DG4] nodes whose hosts refuse connections are not thought to run a chain beyond a cut', () => {
+  const mayMove = (silence: string) => {
+    const lost = Object.keys(X_DOWN).map((node) => [node, { up: false, silence }])
+    return diagnose(overviewOf({ ...BY_NODES, ...Object.fromEntries(lost) })).mayMoveElsewhere
+  }
+  expect(['unreachable', 'refused'].map(mayMove)).toEqual([true, false])
+})
