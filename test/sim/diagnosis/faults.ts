@@ -9,6 +9,7 @@ export const CUTS = ['lostHost', 'partedSites', 'partedMasters', 'brokenLinks']
 export const FAULTS = [
   ...['deadNode', 'deadNode', 'deadNode', 'deadMember', 'lostSite', 'lostSite'],
   ...['deadControlPlane', 'deadControlPlane', 'restartedNode', 'restartedSite'],
+  ...['restoredRegistry', 'laggingNode'],
   ...CUTS,
 ]
 
@@ -32,6 +33,7 @@ export function strike(kind: string, wreck: Wreck, random: Random, controlPlaneS
   const { world, hosts } = wreck
   if (kind in STAYING_FAULTS) return STAYING_FAULTS[kind]!(wreck, random, random.pick(['closed', 'silent'] as const))
   const one = random.pick(hosts)
+  if (kind === 'laggingNode') return lag(wreck, one, random)
   if (kind === 'deadControlPlane' || (kind === 'lostSite' && one.site === controlPlaneSite)) world.cutEdge()
   if (kind === 'deadControlPlane') return ''
   const hit = hosts.filter((host) => host.alive && (kind === 'restartedNode' ? host === one : host.site === one.site))
@@ -51,4 +53,24 @@ export function start(wreck: Wreck, host: Host, random: Random): void {
     world.cut(host.node, node)
     world.after(random.between(0, 1_000), () => wreck.isBroken(host.node, node) || world.mend(host.node, node))
   }
+}
+
+/** The node is off while many blocks are decided, and returns with a disk that is slow for some seconds. */
+function lag(wreck: Wreck, host: Host, random: Random): string {
+  const { world } = wreck
+  world.kill(host.node)
+  for (let ms = 1_000; ms < 4_000; ms += 40) {
+    world.after(ms, () => {
+      const taker = wreck.hosts.find(({ alive }) => alive)
+      if (taker !== undefined) world.submit(taker.node, `key-${world.now}-${host.node}`)
+    })
+  }
+  world.after(4_000, () => {
+    host.slowness.diskMs = 150
+    start(wreck, host, random)
+  })
+  world.after(7_000, () => {
+    host.slowness.diskMs = 0
+  })
+  return host.node
 }

@@ -1,11 +1,12 @@
 /** DG2, DG4, EL4: compares the diagnosis with the true faults of a seed, and follows its advice. */
 
-import type { UnixMs } from '@baton/shared/base/ids'
+import type { Generation, UnixMs } from '@baton/shared/base/ids'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import type { Step } from '@baton/shared/formats/remedy'
 import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { summaryOf } from '@baton/shared/insight/describe-diagnosis'
 import { type Diagnosis, diagnose, isWell } from '@baton/shared/insight/diagnosis'
+import type { Problem } from '@baton/shared/insight/find-problems'
 import { nodesOf } from '@baton/shared/insight/node-state'
 import { settle } from '@baton/shared/insight/steps'
 import { describeWorld, unsettled } from '../../support/world/checks.ts'
@@ -71,6 +72,7 @@ class Judge implements Verdict {
 
   async run(): Promise<void> {
     const [world, random] = [this.#world, this.#random]
+    if (random.chance(0.1)) await this.#checkLateFounder()
     world.run(STARTED_MS)
     world.run(30_000, () => world.watch.voters.tip > 0 && unsettled(world).length === 0)
     if (!(await this.#poll(SETTLED_MS, () => this.#seen.every(isWell))))
@@ -79,11 +81,19 @@ class Judge implements Verdict {
         'a network without faults is not well',
         this.#seen.find((view) => !isWell(view)),
       )
+    if (random.chance(0.1)) await this.#checkUnknown()
+    const authority = random.pick([...world.authorities.values()])
+    const backup = authority.backup()
     const faults = 1 + random.integer(3)
     for (let left = faults; left > 0; left--) {
       const kind = random.pick(FAULTS)
       this.#hadCut ||= CUTS.includes(kind)
-      this.#note(`${kind} ${strike(kind, this.#wreck, random, this.#views.controlPlaneSite)}`)
+      if (kind === 'restoredRegistry') authority.restore(backup)
+      const hit =
+        kind === 'restoredRegistry'
+          ? authority.cluster
+          : strike(kind, this.#wreck, random, this.#views.controlPlaneSite)
+      this.#note(`${kind} ${hit}`)
       await this.#poll(left === 1 ? SETTLED_MS : random.pick([0, 0, 500, 3_000]))
     }
     if (faults < 3 && random.chance(0.3) && (await this.#checkPredictive())) await this.#poll(SETTLED_MS)
@@ -95,6 +105,34 @@ class Judge implements Verdict {
     for (const view of this.#seen) this.#checkSettled(view)
     await this.#checkEffective(random.pick(['all nodes', 'everything']))
     await this.#checkPredictive()
+  }
+
+  /** A founder starts later than all other nodes. */
+  async #checkLateFounder(): Promise<void> {
+    const { cluster, founder } = this.#random.pick(this.#world.clusters)
+    this.#note(`lateFounder ${founder}`)
+    this.#world.kill(founder)
+    await this.#poll(SETTLED_MS)
+    const lacksMaster = (one: Problem) => one.cluster === cluster && ['no-master', 'master-unknown'].includes(one.code)
+    const blind = this.#seen.find(({ problems }) => !problems.some(lacksMaster))
+    if (blind !== undefined) this.#fail('complete', `${cluster} has no master, and is not named`, blind)
+    await this.#checkEffective('everything')
+  }
+
+  /** One authority does not answer for the overview. Unknown is not well, and the nodes make up for it. */
+  async #checkUnknown(): Promise<void> {
+    const { cluster } = this.#random.pick(this.#world.clusters)
+    const { error } = console
+    this.#views.unanswering = cluster
+    // The Worker logs that.
+    console.error = () => {}
+    await this.#poll(POLL_MS).finally(() => Object.assign(console, { error }))
+    this.#views.unanswering = null
+    for (const view of this.#seen) {
+      const said = view.problems.map(({ code, subject }) => `${code} ${subject}`).join()
+      if (said !== (view.asked.length === 0 ? `cluster-unknown ${cluster}` : ''))
+        this.#fail('true', `only the control plane knows nothing of ${cluster}`, view)
+    }
   }
 
   /** Runs the world until `done` holds, and checks every view meanwhile. */
@@ -141,12 +179,24 @@ class Judge implements Verdict {
       if ((isMerged || view.asksControlPlane) && !calledSilent(view).includes(node))
         this.#fail('complete', `${node} is dead, and is not named`, view)
     }
+    for (const { cluster, master, frozen } of isMerged ? overview.clusters : []) {
+      const leader = this.#world.masterOf(cluster)?.node
+      if (leader !== undefined && leader !== master?.node && !this.#hadCut)
+        this.#fail('true', `${leader} leads, and ${master?.node} is called master`, view)
+      const isHeard = edgeUp && this.#world.nodesOf(cluster).some(({ alive }) => alive)
+      if (isHeard && frozen === null && this.#frozen().some((one) => one.cluster === cluster))
+        this.#fail('complete', `the frozen registry of ${cluster} is not named`, view)
+    }
     if (!edgeUp && !problems.some(({ code }) => code.startsWith('control-')))
       this.#fail('complete', 'the lost control plane is not named', view)
     const { at, afterMs } = this.#block
     if (chain === 'moves' && now - at >= SETTLED_MS) this.#fail('true', 'a stalled chain is said to move', view)
     if (chain === 'stands' && isMerged && now - at + afterMs < 5_000)
       this.#fail('true', 'a moving chain is said to have stalled', view)
+  }
+
+  #frozen() {
+    return [...this.#world.authorities.values()].filter((one) => (one.view()?.frozen ?? null) !== null)
   }
 
   /** @param name of the view that the operator reads, if it answers */
@@ -181,7 +231,11 @@ class Judge implements Verdict {
   #follow(step: Step): void {
     if (step.kind === 'wait') return
     const { act, on } = step.kind === 'act' ? step : { act: null, on: [] }
-    if (act === 'start') for (const node of on) start(this.#wreck, this.#world.host(node), this.#random)
+    const all = this.#wreck.hosts.map(({ node }) => node)
+    if (act === 'start')
+      for (const node of on.length > 0 ? on : all) start(this.#wreck, this.#world.host(node), this.#random)
+    else if (step.kind === 'act' && step.what === 'docs/operate/restore.md' && this.#frozen().length > 0)
+      this.#frozen()[0]!.operate({ act: 'raise-generation', generation: 1 as Generation, bars: [], orders: [] })
     else if (act === 'start-control-plane') this.#world.mendEdge()
     else if (act === 'fix-network') this.#wreck.mendLinks(on.length === 0 ? undefined : on)
     else this.#fail('effective', `the advice fits no fault: ${JSON.stringify(step)}`)
@@ -203,12 +257,14 @@ class Judge implements Verdict {
       return new Set(lengths).size <= 1
     }
     if (!(await this.#poll(SETTLED_MS, hasEqualLogs))) return false
-    const announced = this.#seen.flatMap(({ name, overview }) => {
+    const announced = this.#seen.flatMap(({ name, overview, asked, asksControlPlane }) => {
       const next = withoutMaster(overview, overview.clusters.find((facts) => facts.cluster === cluster)!)
-      return next.outcome === 'fails-over' ? { name, to: next.master! } : []
+      const to: readonly string[] = [next.master!, ...(next.rivals ?? [])]
+      const sees = (node: string) => asksControlPlane || asked.some((host) => host.node === node)
+      return next.outcome === 'fails-over' ? { name, to, sees } : []
     })
-    const { to } = explain(authority.state, { now: clock.now(), wallClock: clock.wall() as UnixMs })
-    if (to !== null && world.edgeUp) announced.push({ name: 'explain', to })
+    const { to, rivals = [] } = explain(authority.state, { now: clock.now(), wallClock: clock.wall() as UnixMs })
+    if (to !== null && world.edgeUp) announced.push({ name: 'explain', to: [to, ...rivals], sees: () => true })
     if (announced.length === 0) {
       if (this.#seen.length > 0 && this.#seen.every(isWell))
         this.#fail('predictive', `${cluster} is well without a successor`)
@@ -219,11 +275,12 @@ class Judge implements Verdict {
     world.kill(master)
     await this.#poll(TAKEOVER_MS, () => grants.length > length)
     const heir = grants[length]?.node ?? 'no node'
-    // EL4 orders only candidates that reach each other. Of two others, the first claim wins.
-    const isRace = (to: string) => syncSet.some((node) => node === heir) && this.#wreck.isBroken(to, heir)
+    // A third node knows nothing of the link between two standbys.
+    const isHidden = ({ to: [to], sees }: (typeof announced)[number]) =>
+      syncSet.some((node) => node === heir) && this.#wreck.isBroken(to!, heir) && !sees(to!) && !sees(heir)
     const wrong = announced
-      .filter(({ to }) => to !== heir && !isRace(to))
-      .map((one) => `${one.name} announced ${one.to}`)
+      .filter((one) => !one.to.includes(heir) && !isHidden(one))
+      .map((one) => `${one.name} announced ${one.to.join(' or ')}`)
     if (wrong.length > 0) this.#fail('predictive', `${heir} took over, but ${wrong.join(', ')}`)
     return true
   }

@@ -41,6 +41,8 @@ export class Views {
   readonly world: World
   readonly controlPlaneSite: string
   hasChosenSide = false
+  /** The cluster whose authority does not answer for the overview. */
+  unanswering: string | null = null
   readonly #daemons = new Map<Host, ReturnType<typeof openDaemon>>()
   /** By cluster and start of its authority. */
   readonly #sightings = new Map<string, typeof Sightings>()
@@ -95,6 +97,7 @@ export class Views {
   #ofControlPlane(): Promise<Overview> {
     const { world } = this
     const facts = async (name: ClusterId) => {
+      if (name === this.unanswering) return { ok: false, why: 'simulated' }
       const authority = world.authorities.get(name)!
       const insight = new Insight({
         cluster: world.clusters.find(({ cluster }) => cluster === name),
@@ -165,6 +168,7 @@ function openDaemon(world: World, host: Host, controlPlaneSite: string) {
       state: state(),
       links,
       authorityConnected: host.session !== null,
+      frozen: host.session === null ? null : (world.authorities.get(host.cluster)!.view()?.frozen ?? null),
       authorityRefuses: null,
       revoked: null,
       chainAlert: chain.alert(),

@@ -15,6 +15,14 @@ export const DIAGNOSIS_MUTANTS = [
     '!nodes.every(hasProcess)',
   ),
   caughtBy(
+    'true',
+    'old-registry-believed',
+    'A registry from a backup says who is master.',
+    '../../../node-runtime/src/operator/console/local/merge.ts',
+    '{ ...later, frozen, version }',
+    'best',
+  ),
+  caughtBy(
     'complete',
     'ordinary-node-not-missed',
     'A dead node outside the sync set is no problem.',

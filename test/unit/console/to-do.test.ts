@@ -10,6 +10,7 @@ import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
+import { viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
 import { overviewOf, POLICY } from './overviews.ts'
 
 const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: 'why' })) })
@@ -76,6 +77,17 @@ test.each([
   expect(withoutMaster(overview, overview.clusters[0]!).master).toBe(heir)
 })
 
+test('[DG2] after a takeover, status names the protection that is missing, before any other problem', () => {
+  const takeover = { from: 'c1-n2', cause: 'refused', msAgo: 900, withinMs: 69 }
+  const lost = { role: 'ordinary', up: false, silence: 'refused' }
+  const overview = overviewOf({ 'c1-n1': { takeover }, 'c1-n2': lost })
+  expect(viewNodes({ asked: [], nodes: [], overview }, false).lines.slice(0, 3)).toEqual([
+    'c1-n1 took over from c1-n2 900 ms ago, within 69 ms: its process had ended.',
+    'c1 cannot fail over now.',
+    'c1-n2 is down.',
+  ])
+})
+
 test('[DG2] a takeover is told for ten minutes', () => {
   const after = (msAgo: number) => ({ takeover: { from: 'c1-n2', cause: 'refused', msAgo, withinMs: 69 } })
   const overview = overviewOf({ 'c1-n1': after(900), 'c2-n1': after(600_000) })
@@ -87,15 +99,17 @@ test('[DG2] a takeover is told for ten minutes', () => {
 test.each([
   ['hosts', { up: false }],
   ['logs', { obstacles: ['log-incomplete'] }],
-])('[DG4, RG6] a sync set without its %s is asked to confirm the fencing again only if no grant follows', (_, lost) => {
-  const isAdvised = (fencedMsAgo?: number) => {
-    const c1 = { policy: { ...POLICY, recovery: 'operator' }, fencedMsAgo }
-    const { problems } = summaryOf(diagnose(overviewOf({ c1, 'c1-n1': lost, 'c1-n2': lost })))
-    return JSON.stringify(problems).includes('baton recovery confirm-fenced c1')
-  }
-  const { recoverAfterMs } = POLICY
-  expect([undefined, 0, recoverAfterMs, 2 * recoverAfterMs].map(isAdvised)).toEqual([true, false, false, true])
-})
+])(
+  '[DG4, RG6] a sync set without its %s is not asked to confirm the fencing while a confirmation counts',
+  (_, lost) => {
+    const isAdvised = (isFenced: boolean) => {
+      const c1 = { policy: { ...POLICY, recovery: 'operator' }, isFenced }
+      const { problems } = summaryOf(diagnose(overviewOf({ c1, 'c1-n1': lost, 'c1-n2': lost })))
+      return JSON.stringify(problems).includes('baton recovery confirm-fenced c1')
+    }
+    expect([false, true].map(isAdvised)).toEqual([true, false])
+  },
+)
 
 test('[DG4] a node whose process is starting is not called down, and nobody is told to start it', () => {
   const seen = (silence: string) => ({ 'c1-n3': { up: false, silence, blockers: [] } })
@@ -119,12 +133,19 @@ test('[DG2, RG13] an empty registry does not hide what the nodes of its cluster 
     toDo: [{ act: 'start', on: ['c1-n3'] }],
   })
   expect(mergeOverviews([empty, outside]).clusters[0]).toMatchObject({ frozen })
-  const older = overviewOf({ c1: { frozen, version: 1 } })
-  expect(mergeOverviews([older, member]).clusters[0]).toMatchObject({ source: 'control-plane', version: 1 })
+})
+
+test('[DG2, RG8] an old copy of the registry gives its version and its freeze, and the nodes say who leads', () => {
+  const master = { node: 'c1-n2', epoch: 2, since: null }
+  const member = overviewOf({ c1: { source: 'member', master } }, { node: 'c1-n2' })
+  const mergedWith = (frozen: string | null) =>
+    mergeOverviews([overviewOf({ c1: { frozen, version: 1 } }), member]).clusters[0]
+  expect(mergedWith('restored')).toMatchObject({ version: 1, frozen: 'restored', master })
+  expect(mergedWith(null)).toMatchObject({ version: 1, master: { node: 'c1-n1' } })
 })
 
 test('[DG4, RG6] a confirmed fencing promises no repair while the chain needs the lost sync set', () => {
-  const c1 = { policy: { ...POLICY, recovery: 'operator' }, fencedMsAgo: 0 }
+  const c1 = { policy: { ...POLICY, recovery: 'operator' }, isFenced: true }
   const lost = overviewOf({ c1, 'c1-n1': { up: false }, 'c1-n2': { up: false } })
   const alone = { ...lost, clusters: lost.clusters.slice(0, 1), chain: { ...lost.chain!, stands: true } }
   expect(summaryOf(diagnose(alone)).toDo).toEqual([{ kind: 'act', act: 'start', on: ['c1-n1', 'c1-n2'] }])

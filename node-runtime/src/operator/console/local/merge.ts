@@ -25,7 +25,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     const all = seen.flatMap(({ node, clusters }) =>
       clusters.filter((facts) => facts.cluster === cluster).map((facts) => ({ node, facts })),
     )
-    const { observer: _, ...best } = all.map(({ facts }) => facts).sort(byKnowledge)[0]!
+    const { observer: _, ...best } = bestOf(all.map(({ facts }) => facts))
     const nodes = best.nodes.map((facts): NodeFacts => {
       const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
       if (own === undefined) {
@@ -122,6 +122,14 @@ function mergeDialers(seen: readonly Overview[]): Pick<Overview, 'dialers'> {
   if (lists.length === 0) return {}
   const told = [...Map.groupBy(lists.flat(), ({ node }) => node)]
   return { dialers: told.map(([node, all]) => ({ node, relays: [...new Set(all.flatMap(({ relays }) => relays))] })) }
+}
+
+/** RG8: a frozen registry may be an old copy. Its nodes then know who leads, and operations still name the version of the registry. */
+function bestOf(all: readonly ClusterFacts[]): ClusterFacts {
+  const [best, ...others] = all.toSorted(byKnowledge) as [ClusterFacts, ...ClusterFacts[]]
+  const { source, frozen, version } = best
+  const later = others.find((one) => one.source === 'member' && (one.version ?? 0) > (version ?? Infinity))
+  return source === 'control-plane' && frozen !== null && later !== undefined ? { ...later, frozen, version } : best
 }
 
 /** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */

@@ -23,7 +23,10 @@ export class Sightings {
   readonly #state: () => RegistryState
   readonly #clock: Clock
   /** One entry for each node of the registry at most. `since`: when it first reported this height. */
-  readonly #heights = new Map<NodeId, { readonly height: number; readonly lag: number; readonly since: Instant }>()
+  readonly #heights = new Map<
+    NodeId,
+    { readonly height: number; readonly lag: number; readonly since: Instant; readonly at: Instant }
+  >()
   readonly #engines = new Map<NodeId, { readonly report: EngineReport; readonly at: Instant }>()
   /** The states at the last report of this epoch and of the one before: arbiter nodes may tell of a grant after its registry (MJ1). */
   #states: readonly RegistryState[] = []
@@ -38,7 +41,12 @@ export class Sightings {
   reported(node: NodeId, height: number, engine: EngineReport | undefined): void {
     const before = this.#heights.get(node)
     const since = before?.height === height ? before.since : this.#clock.now()
-    this.#heights.set(node, { height, lag: Math.max(0, (this.top()?.height ?? 0) - height), since })
+    this.#heights.set(node, {
+      height,
+      lag: Math.max(0, (this.top()?.height ?? 0) - height),
+      since,
+      at: this.#clock.now(),
+    })
     if (engine === undefined) this.#engines.delete(node)
     else this.#engines.set(node, { report: engine, at: this.#clock.now() })
     const state = this.#state()
@@ -70,7 +78,9 @@ export class Sightings {
     const { hearing } = this.#state()
     const session = hearing.sessions.get(node)
     const registered = registry.members.get(node)
-    const itself = heardInSessionAt(hearing, node) ?? -Infinity
+    // RG8: the registry ignores a report that contradicts it, and yet that node runs.
+    const reportedAt = session?.state === 'open' ? this.#heights.get(node)?.at : undefined
+    const itself = Math.max(heardInSessionAt(hearing, node) ?? -Infinity, reportedAt ?? -Infinity)
     // A master that only its standby hears still votes, and a standby that only its master hears can take over (RG12).
     const byOthers =
       (node === registry.master ? masterLastHeard : standbyLastHeard)(registry, hearing, node) ?? -Infinity
