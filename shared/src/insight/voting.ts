@@ -55,13 +55,9 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
 /** Null when no node of the cluster reports an engine. */
 export function votingIn(facts: ClusterFacts): Voting | null {
   const voting = votingByEngines(facts)
-  return voting && unlessStalled(voting, facts)
-}
-
-/** An engine that waits for a signature gets no new block, so its last blocks still have the vote. */
-export function unlessStalled(voting: Voting, { nodes }: ClusterFacts): Voting {
-  const master = nodes.find((node) => node.role === 'master' && node.up && hasAlert(node, 'stalled'))
-  if (voting.state !== 'votes' || master === undefined) return voting
+  // An engine that waits for a signature gets no new block, so its last blocks still have the vote.
+  const master = facts.nodes.find((node) => node.role === 'master' && node.up && hasAlert(node, 'stalled'))
+  if (voting?.state !== 'votes' || master === undefined) return voting
   return { ...voting, state: 'held-back', why: `its master ${master.node} waits for a standby` }
 }
 

@@ -4,9 +4,9 @@ import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
 import { votingIn, votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
-import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import { engineReasons } from '../../../node-runtime/src/daemon/engines/engine-status.ts'
 import { healthOf } from '../../../node-runtime/src/daemon/status/health.ts'
+import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { absentOf, votingsIn } from '../../../node-runtime/src/operator/status/network-lines.ts'
 import { overviewOf, problemsOf } from '../console/overviews.ts'
 
@@ -83,18 +83,17 @@ test('[SG8] a validator that does not vote makes its master unhealthy, and leave
   expect(health({ ...behind(STANDBY), kind: 'missing' }, inStep(MASTER))).toEqual([[], ['engine-missing']])
 })
 
+const reporting = ({ node: _, ...engine }: NodeEngine) => ({ engine })
+
 test('[SG8] status believes the node that sees most, and fails only for the clusters that were asked', () => {
-  const status = (cluster: string, role: string, engine: NodeEngine) =>
-    ({ cluster, role, voting: votingOf([engine], MASTER) }) as NodeStatus
   const votings = votingsIn(
-    [
-      status('c1', 'standby', inStep(STANDBY, { missedInRow: 4 })),
-      status('c1', 'master', inStep(MASTER, { height: 807 })),
-      status('c2', 'master', inStep(MASTER)),
-      status('c2', 'standby', behind(STANDBY)),
-      status('c3', 'standby', behind(STANDBY)),
-    ],
-    overviewOf({}),
+    overviewOf({
+      'c1-n2': reporting(inStep(STANDBY, { missedInRow: 4 })),
+      'c1-n1': reporting(inStep(MASTER, { height: 807 })),
+      'c2-n1': reporting(inStep(MASTER)),
+      'c2-n2': reporting(behind(STANDBY)),
+      'c3-n2': reporting(behind(STANDBY)),
+    }),
   )
   expect([votings.c1?.state, votings.c2?.state, votings.c3?.state]).toEqual(['misses', 'votes', 'unknown'])
   expect(absentOf(votings, [{ cluster: 'c2' }])).toEqual([])
@@ -102,15 +101,17 @@ test('[SG8] status believes the node that sees most, and fails only for the clus
 })
 
 test('[SG8] status believes a master whose engine cannot take part before an older report of it, unless it is replaced', () => {
-  const stateAt = (standbyEpoch: number) =>
-    votingsIn(
-      [
-        { cluster: 'c1', role: 'master', epoch: 2, voting: votingOf([behind(MASTER)], MASTER) },
-        { cluster: 'c1', role: 'standby', epoch: standbyEpoch, voting: votingOf([inStep(MASTER)], MASTER) },
-      ] as NodeStatus[],
-      overviewOf({}),
-    ).c1?.state
-  expect([stateAt(2), stateAt(3)]).toEqual(['held-back', 'votes'])
+  const source = 'member'
+  const ofMaster = overviewOf({ c1: { source }, 'c1-n1': reporting(behind(MASTER)) }, { node: 'c1-n1' })
+  const stateWith = (c1: object) => {
+    const reports = { 'c1-n1': reporting(inStep(MASTER)), 'c1-n2': reporting(inStep(STANDBY)) }
+    const ofStandby = overviewOf({ c1: { source, ...c1 }, ...reports }, { node: 'c1-n2' })
+    return votingsIn(mergeOverviews([ofStandby, ofMaster])).c1?.state
+  }
+  expect([stateWith({}), stateWith({ version: 6, master: { node: 'c1-n2', epoch: 2 } })]).toEqual([
+    'held-back',
+    'votes',
+  ])
 })
 
 test('[SG8] the diagnosis names the votes of the engine once, after what can cause their loss', () => {
@@ -140,8 +141,7 @@ test('[SG8] before adopt, status names the next step, and says NOT VOTING only i
 test('[SG8] a master that waits for a standby does not vote, although the last blocks of its engine have the vote', () => {
   const { node: _, ...engine } = inStep(MASTER)
   const overview = overviewOf({ 'c1-n1': { engine, health: [{ code: 'stalled', why: '' }] } })
-  const status = { cluster: 'c1', role: 'master', voting: votingOf([inStep(MASTER)], MASTER) } as NodeStatus
-  expect(absentOf(votingsIn([status], overview), [status])).toEqual(['c1'])
+  expect(absentOf(votingsIn(overview), [{ cluster: 'c1' }])).toEqual(['c1'])
   expect(votingIn(overview.clusters[0]!)).toMatchObject({ state: 'held-back' })
   expect(problemsOf(overview).map(({ code }) => code)).not.toContain('engine-absent')
 })

@@ -11,7 +11,7 @@ import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
 import { sitesOf } from '@baton/shared/insight/overview'
-import { unlessStalled, type Voting, validatorOf, votes } from '@baton/shared/insight/voting'
+import { type Voting, validatorOf, votes, votingIn } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import type { LostSide, Split } from '@baton/shared/wire/split'
 import { splitSchema } from '@baton/shared/wire/split-schema'
@@ -137,32 +137,9 @@ function has({ health }: Answer, codes: readonly string[]): boolean {
 /** By cluster. */
 type Votings = Readonly<Record<string, Voting>>
 
-/**
- * SG8: whether the clusters with an engine vote in its chain, from the answers of their nodes.
- * Of each cluster, the word of the node that sees most blocks; among equals, that of the master. A master of the highest epoch whose engine cannot
- * take part comes first: it may see no blocks, while the others still have its last report from before.
- */
-export function votingsIn(statuses: readonly NodeStatus[], { clusters }: Pick<Overview, 'clusters'>): Votings {
-  const told = statuses.flatMap(({ cluster, role, epoch, voting }) =>
-    voting === undefined ? [] : [{ cluster, role, epoch, voting }],
-  )
-  type Told = (typeof told)[number]
-  const isKnown = ({ voting }: Told) => Number(voting.state !== 'unknown')
-  const height = ({ voting }: Told) => voting.chain?.height ?? -1
-  const leads = ({ role }: Told) => Number(role === 'master')
-  const isReplaced = ({ cluster, epoch }: Told) =>
-    statuses.some((other) => other.cluster === cluster && other.epoch > epoch)
-  const isHeldBack = (node: Told) =>
-    Number(node.role === 'master' && node.voting.state === 'held-back' && !isReplaced(node))
-  const bestLast = told.sort(
-    (a, b) => isHeldBack(a) - isHeldBack(b) || isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b),
-  )
-  return Object.fromEntries(
-    bestLast.map(({ cluster, voting }) => {
-      const facts = clusters.find((one) => one.cluster === cluster)
-      return [cluster, facts === undefined ? voting : unlessStalled(voting, facts)]
-    }),
-  )
+/** SG8: whether the clusters with an engine vote in its chain. */
+export function votingsIn({ clusters }: Overview): Votings {
+  return Object.fromEntries(clusters.map((facts) => [facts.cluster, votingIn(facts)]).filter(([, voting]) => voting))
 }
 
 export function votingLines(votings: Votings): readonly string[] {

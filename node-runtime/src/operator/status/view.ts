@@ -47,7 +47,7 @@ export function viewNodes({ asked: told, overview }: Survey, json: boolean): Vie
   const silent = told.filter(({ answer }) => answer === null)
   const statuses = told.flatMap(({ answer }) => answer?.status ?? [])
   const diagnosis = diagnose(overview)
-  const found = { silent, absent: absentOf(votingsIn(statuses, overview), statuses), diagnosis }
+  const found = { silent, absent: absentOf(votingsIn(overview), statuses), diagnosis }
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
   const explained = told.flatMap(({ answer }) => {
     const reasons = answer?.health.reasons.filter(({ code }) => hasTrait(code, 'quoted')) ?? []
@@ -75,7 +75,7 @@ export function viewNetwork(survey: Survey, start: Start, json: boolean): View {
   const silent = isError ? asked.filter(({ answer }) => answer === null) : []
   const own = [...start.own, ...asked.flatMap(({ answer }) => answer?.status ?? [])]
   const diagnosis = diagnose(overview)
-  const found = { silent, absent: absentOf(votingsIn(statuses, overview), own), diagnosis }
+  const found = { silent, absent: absentOf(votingsIn(overview), own), diagnosis }
   if (json) return { lines: networkJson(survey, diagnosis), ...found }
   if (statuses.length === 0) {
     const head = nodes.length === 0 ? [] : [...diagnosisLines(diagnosis), '']
@@ -119,7 +119,7 @@ function isOfEngine({ code }: Problem): boolean {
 
 function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
   const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
-  const effect = [...votingLines(votingsIn(statuses, diagnosis.overview)), ...ofChain]
+  const effect = [...votingLines(votingsIn(diagnosis.overview)), ...ofChain]
   const [cause] = diagnosis.problems
   if (cause !== undefined && isOfEngine(cause))
     return [...effect, ...(cause.broken ? remedyLines(diagnosis.problems) : [])]
@@ -166,7 +166,7 @@ function furtherLines({ problems }: Diagnosis): readonly string[] {
 /** One object for each node that was asked. The first one also has the whole network. */
 function networkJson({ asked, nodes }: Survey, diagnosis: Diagnosis): readonly string[] {
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
-  const voting = votingsIn(statuses, diagnosis.overview)
+  const voting = votingsIn(diagnosis.overview)
   const network = {
     ...(Object.keys(voting).length === 0 ? {} : { voting }),
     diagnosis: summaryOf(diagnosis),
