@@ -27,6 +27,10 @@ const health = async (node: string) => (await (await ask(node, '/health')).json(
 const stateAt = (node: string) => async () => (await health(node)).voting?.state
 const gauges = async (node: string) => (await ask(node, '/metrics')).text()
 const status = (node: string, ...more: string[]) => baton('status', '--url', addressOf(node), ...more)
+const problems = (node: string) => async () => {
+  const { diagnosis } = JSON.parse((await status(node, '--json')).output.split('\n')[0]!).network
+  return diagnosis.problems.map(({ code }: { code: string }) => code)
+}
 const explained = () => askArbiter(network, 'c1', (arbiter) => arbiter.explain('c1'))
 const alerts = (node: string) => () =>
   network.events(node).flatMap(({ event, code }) => (event === 'alert-raised' ? [code] : []))
@@ -89,6 +93,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
       expect(await gauges(master)).not.toMatch(/^baton_engine_(missed_blocks|height)\{/m)
       const { status: exit, output } = await status(master, '--json')
       expect([exit, JSON.parse(output.split('\n')[0]!).network.voting.c1.state]).toEqual([NOT_VOTING, 'held-back'])
+      await expect.poll(problems(master), SOON).toContain('engine-absent')
       await expect.poll(async () => (await explained()).lines[0], SOON).toMatch(/^NOT VOTING: c1 does not vote/)
       const codes = [ask(master, '/health'), ask(master, '/master'), ask(standby, '/standby')]
       expect((await Promise.all(codes)).map(({ status }) => status)).toEqual([503, 200, 200])
@@ -97,6 +102,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
       endHalts()
       await expect.poll(stateAt(master), SOON).toBe('votes')
       await expect.poll(alerts(master), SOON).toContain('missed-blocks')
+      await expect.poll(problems(master), SOON).toContain('engine-misses')
     },
   )
 
@@ -114,6 +120,10 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
         /^NOT VOTING: c1 has no vote in the last \d+ blocks.*\n(The master of c1 is not heard|Site \w is down: none of its nodes is heard)\./,
       ),
     })
+    applications.get(standby)!.haltsAt = 0
+    await expect.poll(problems(standby), SOON).toContain('engine-unknown')
+    applications.get(standby)!.haltsAt = Number.POSITIVE_INFINITY
+    await expect.poll(stateAt(standby), SOON).toBe('misses')
     await chain.end('v4')
     await expect.poll(stateAt(standby), SOON).toBe('stalled')
     await expect.poll(alerts(standby), SOON).toContain('engine-stalled')
@@ -134,6 +144,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
       for (const application of applications.values()) application.dismisses = dismisses
       for (const node of NODES) await expect.poll(alerts(node), SOON).toContain('out-of-set')
       expect((await status(master)).output).toMatch(/^NOT VOTING: c1 is not in the validator set/)
+      await expect.poll(problems(master), SOON).toContain('engine-out-of-set')
       expect(await gauges(master)).toMatch(/^baton_engine_in_set\{.*\} 0$/m)
       expect([(await health(master)).healthy, (await health(standby)).healthy]).toEqual([false, true])
     },

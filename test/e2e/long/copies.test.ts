@@ -1,5 +1,5 @@
 /** docs/storage/copies.md on real processes, with one member. */
-import { appendFileSync, cpSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { appendFileSync, cpSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
@@ -87,19 +87,38 @@ test('[RT11, RT10] a restore from an older backup takes the later ones, and give
   expect(await has(N1, 'second')).toBe(true)
 })
 
-test('[RT11] a founder that has lost its disk and its control plane goes on from the end of its archive', {
-  timeout: TEST_MS,
-}, async () => {
-  const { network, write, filesOf, at, has, archived } = await member(1, { archives: true })
-  // Each is in another file, and the node takes one file at a time.
-  for (const key of ['first', 'second', 'last']) await archived(key)
-  await Promise.all([network.node(N1).kill(), network.killAuthority()])
-  for (const folder of [filesOf(N1).dataFolder, at('authority', 'state')]) rmSync(folder, { recursive: true })
-  await network.startAuthority()
-  network.start(N1)
-  await write('after')
-  expect(await has(N1, 'last')).toBe(true)
-})
+test.for([
+  ['', false],
+  [', and status names a gap in it', true],
+] as const)(
+  '[RT11] a founder that has lost its disk and its control plane goes on from the end of its archive%s',
+  {
+    timeout: TEST_MS,
+  },
+  async ([, hasGap]) => {
+    const { network, write, filesOf, at, has, archived } = await member(1, { archives: true })
+    // Each is in another file, and the node takes one file at a time.
+    await archived('first')
+    const early = readdirSync(at('archive'))
+    await archived('second')
+    const gap = hasGap ? readdirSync(at('archive')).filter((name) => !early.includes(name)) : []
+    await archived('last')
+    await Promise.all([network.node(N1).kill(), network.killAuthority()])
+    for (const folder of [filesOf(N1).dataFolder, at('authority', 'state')]) rmSync(folder, { recursive: true })
+    for (const name of gap) renameSync(at('archive', name), at(name))
+    await network.startAuthority()
+    network.start(N1)
+    if (hasGap) {
+      const status = async () => (await baton('status', '--url', filesOf(N1).apiAddress)).output
+      await expect.poll(status, SOON).toMatch(/^A folder of c1-n1 has later blocks than the chain.*no file with block/)
+      await network.node(N1).kill()
+      for (const name of gap) renameSync(at(name), at('archive', name))
+      network.start(N1)
+    }
+    await write('after')
+    expect(await has(N1, 'last')).toBe(true)
+  },
+)
 
 test('[RC6, RT10] a snapshot of the control plane forks the chain: status says so, and one side goes only by its heights', {
   timeout: TEST_MS,
