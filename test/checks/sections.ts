@@ -96,7 +96,12 @@ export const NPM_TEST: readonly Section[] = [
 
 export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
-  { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
+  {
+    name: 'check',
+    minutesMax: 5,
+    needs: ['knip'],
+    commands: ['npm run --silent check', 'knip --config test/checks/knip.jsonc', 'wrangler deploy --dry-run'],
+  },
   {
     name: 'more-unit',
     minutesMax: 15,

@@ -1,7 +1,7 @@
 /** The programs that tests need besides npm's packages, and how a check installs them on Debian. */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { cometbftProgram, INSTALL_COMETBFT } from '../../node-runtime/src/trial/local-network/cometbft/program.ts'
 import { runCommand } from './command.ts'
 import { failed, type Outcome } from './outcome.ts'
@@ -71,6 +71,8 @@ const TOOLS = {
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
     chmod 755 . && mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus bookworm root "$mirror"`,
   ),
+  // Not a dependency, because `npm start` would have to install it.
+  knip: kept('knip-6.49.0', 'node_modules/.bin/knip', 'npm install --prefix . knip@6.49.0'),
   // The oldest Node that the README promises, with the npm that it came with.
   'node-18': kept('node-18', 'node_modules', `npm install --prefix . node-linux-${process.arch}@18.0.0 npm@8.6.0`),
   // It needs the history of the repository.
@@ -94,6 +96,7 @@ export function toolEnvironment(): Record<'PATH' | 'PYTHONPATH' | `COMETBFT${'' 
       process.env.PATH,
       ...cached,
       join(TOOLS.nginx.folder!, 'usr/sbin'),
+      dirname(TOOLS.knip.programs[0]!),
       join(homedir(), '.cargo/bin'),
     ].join(delimiter),
     PYTHONPATH: [TOOLS['python-cryptography'].folder, process.env.PYTHONPATH ?? []].flat().join(delimiter),

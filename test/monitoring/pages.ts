@@ -21,7 +21,7 @@ const HARMLESS = 'BatonDeadlineNear'
 /** It also has the codes that no cause names, such as those of a newer program. */
 const REST = 'BatonRedundancyLost'
 
-export const CAUSES: readonly Cause[] = [
+const CAUSES: readonly Cause[] = [
   {
     name: ALWAYS,
     summary: 'a key may be in use twice, or a member may contradict a vote',

@@ -1,3 +1,4 @@
+/** knip finds what nothing uses (`checks/knip.jsonc`). It counts a test as a user. */
 import { expect, test } from 'vitest'
 import { importedFile, type SourceFile, sourceFiles } from './source-files.ts'
 
@@ -9,8 +10,7 @@ const NAMED_IMPORT = /^(?:import|export) (?:type )?(?:\w+, )?\{([^}]*)\} from '(
 /** `import * as name from`, `export * from` and `import()` name no export in the statement itself. */
 const MODULE_IMPORT = /(?:^(?:import|export) (?:type )?\*[^']*|\bimport\(\s*)'([^']+)'/gm
 
-const files = sourceFiles('.', /\.(tsx?|mjs)$/)
-const product = files.filter(({ path }) => /^(shared|worker|node-runtime)\//.test(path))
+const product = sourceFiles('.', /\.(tsx?|mjs)$/).filter(({ path }) => /^(shared|worker|node-runtime)\//.test(path))
 
 const words = (text: string): string[] => text.match(/[A-Za-z_$][\w$]*/g) ?? []
 
@@ -44,20 +44,4 @@ test('the product uses everything that it exports: code that only tests use lies
       product,
     ),
   ).toEqual([])
-})
-
-test('every exported function, class and constant is used by another file', () => {
-  const sources = files.map(({ path, text }) => {
-    return { path, text, words: new Set(text.match(/[A-Za-z_$][\w$]*/g)) }
-  })
-  const users = new Map<string, number>()
-  for (const { words } of sources) for (const word of words) users.set(word, (users.get(word) ?? 0) + 1)
-  const unused = sources
-    .filter(({ path }) => !ENTRY.test(`/${path}`))
-    .flatMap(({ path, text }) =>
-      [...text.matchAll(/^export (?:async )?(?:function\*?|const|class) (\w+)/gm)]
-        .filter(([, name]) => users.get(name!) === 1)
-        .map(([, name]) => `${path}: ${name}`),
-    )
-  expect(unused).toEqual([])
 })

@@ -22,7 +22,7 @@ export function foundCluster(): Cluster {
 }
 
 /** EL5: the node learns of a grant of a higher epoch, and writes it to disk before anything else happens. */
-export function learn(cluster: Cluster, node: NodeId, view: View): Cluster {
+function learn(cluster: Cluster, node: NodeId, view: View): Cluster {
   const at = place(cluster, node)
   const { token, master } = view
   const cuts = crosses(cluster, node, at, view)

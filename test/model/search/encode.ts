@@ -20,7 +20,7 @@ export function fingerprint(cluster: Cluster, spent: Spent): string {
   return hash('sha1', encode(cluster, spent), 'base64').slice(0, 16)
 }
 
-export function encode(cluster: Cluster, spent: Spent): string {
+function encode(cluster: Cluster, spent: Spent): string {
   const parts = [Object.values(spent).join(), cluster.truth.from, cluster.truth.hashes.at(-1) ?? '-']
   for (const view of cluster.views) parts.push(viewText(view))
   for (const node of NODES) parts.push(placeText(place(cluster, node)))

@@ -14,7 +14,7 @@ const YEAR = 365 * 24 * 3_600_000
 const after = (ms: number) => (AT + ms) as UnixMs
 const RENEW_UNTIL = after(5 * YEAR)
 
-export const tokenOf = (change: Partial<JoinToken> = {}, by: KeyPair = OWNER_C1) =>
+const tokenOf = (change: Partial<JoinToken> = {}, by: KeyPair = OWNER_C1) =>
   signStatement('joinToken', { ...PAYLOADS.joinToken, renewUntil: RENEW_UNTIL, ...change }, by.privateKey)
 
 const owned = (change: Partial<NodeCertificate> = {}, by: KeyPair = OWNER_C1) =>

@@ -7,7 +7,7 @@ import type { WorldOptions } from './network.ts'
 import { Random } from './random.ts'
 import { World } from './world.ts'
 
-export const DAY_MS = 86_400_000
+const DAY_MS = 86_400_000
 export const YEAR_MS = 365.25 * DAY_MS
 /** Node runs a longer timer at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1

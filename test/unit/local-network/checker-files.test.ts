@@ -4,9 +4,10 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { VOTE_JOURNAL } from '../../../node-runtime/src/daemon/links/vote-journal.ts'
 import { readDatabase } from '../../../node-runtime/src/trial/local-network/checker/read-database.ts'
 import { readHttp } from '../../../node-runtime/src/trial/local-network/checker/read-http.ts'
-import { readVotes, VOTE_JOURNAL } from '../../../node-runtime/src/trial/local-network/checker/read-votes.ts'
+import { readVotes } from '../../../node-runtime/src/trial/local-network/checker/read-votes.ts'
 
 const VOTE = {
   cluster: 'c1',

@@ -52,7 +52,7 @@ export async function openRelay(options: Partial<RelayOptions> = {}): Promise<Te
   return { relay, address: `127.0.0.1:${relay.port()}`, dataFolder, logged }
 }
 
-export function clusterOf(node: string): ClusterId {
+function clusterOf(node: string): ClusterId {
   return node.split('-')[0] as ClusterId
 }
 

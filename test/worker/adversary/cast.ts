@@ -13,7 +13,7 @@ import { TestNode, threeNodes } from '../test-node.ts'
 
 export const [C1, C2, C3, C4] = CLUSTERS as unknown as [ClusterId, ClusterId, ClusterId, ClusterId]
 export const REFUSED = { kind: 'refused' } as const
-export const OWN = { kind: 'own' } as const
+const OWN = { kind: 'own' } as const
 
 export interface Cast {
   /** Master of C1 at epoch 3. */

@@ -9,7 +9,8 @@ import type { NodeId } from '@baton/shared/base/ids'
 import type { Vote } from '@baton/shared/formats/votes/messages'
 
 export const VOTE_JOURNAL = 'votes.jsonl'
-const OLDER_JOURNAL = 'votes.1.jsonl'
+/** Older votes, after a rotation of the journal. */
+export const OLDER_JOURNAL = 'votes.1.jsonl'
 const FILE_BYTES_MAX = 128 * 1024 * 1024
 
 export class VoteJournal {

@@ -1,7 +1,7 @@
 /** Reads the heads of CBOR values (RFC 8949, section 3) without decoding the values, so that the cost of decoding is known first. */
 
 const BYTE_STRING = 2
-export const TEXT = 3
+const TEXT = 3
 const ARRAY = 4
 
 export interface CborHead {

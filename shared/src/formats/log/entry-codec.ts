@@ -6,8 +6,6 @@ import type { Hash } from '../../base/ids.ts'
 import type { HashFunction } from '../../base/step.ts'
 import type { EntryKind, LogEntry } from './types.ts'
 
-export { decodeContent, encodeContent } from './content-codec.ts'
-
 /** The order defines the numbers in messages and hashes: only append. */
 export const ENTRY_KINDS: readonly EntryKind[] = [
   'barrier',

@@ -15,7 +15,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { ORIGIN } from '../ledger-network.ts'
 
 export const MEMBERS = ['c1', 'c2', 'c3'] as ClusterId[]
-export const [C1, C2, C3] = MEMBERS as [ClusterId, ClusterId, ClusterId]
+export const [C1, C2] = MEMBERS as [ClusterId, ClusterId]
 
 export function keyNumber(number: number): PublicKey {
   return toBase64Url(new Uint8Array(32).fill(number)) as PublicKey

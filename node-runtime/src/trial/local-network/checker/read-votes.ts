@@ -3,11 +3,8 @@ import { createReadStream, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { z } from 'zod'
+import { OLDER_JOURNAL, VOTE_JOURNAL } from '../../../daemon/links/vote-journal.ts'
 import type { LoggedVote } from './evidence.ts'
-
-export const VOTE_JOURNAL = 'votes.jsonl'
-/** Older votes, after a rotation of the journal. */
-const OLDER_JOURNAL = 'votes.1.jsonl'
 
 const loggedVote = z.object({
   cluster: z.string(),

@@ -16,7 +16,7 @@ type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { reado
  * Stores a newly decided value, and reports it to the node. The value also replaces an older accepted one. That is safe, because every later proposal
  * is based on the decided value. It is written to disk before anything is sent.
  */
-export function learn(step: CurrentStep, decided: Accepted): void {
+function learn(step: CurrentStep, decided: Accepted): void {
   const known = step.state.decided
   if (known !== null && !isAbove(decided.ballot, known.ballot)) return
   if (step.state.votingStatus.kind !== 'asking') hold(step, decided)

@@ -23,7 +23,7 @@ type Cell<Name extends InputName> = (
 ) => AuditStep
 
 /** The function that handles each input. The compiler reports a missing one. */
-export const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
+const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
   master: beginCounter,
   stored: restoreCounters,
   members: learnMembers,

@@ -42,7 +42,7 @@ export function onGrantSeen(step: CurrentStep, input: Input<'grantSeen'>): void 
   else if (ours || order > 0) follow(step, seen)
 }
 
-export function tokenOf({ mastership }: KnownGrant): Token {
+function tokenOf({ mastership }: KnownGrant): Token {
   return { generation: mastership.generation, epoch: mastership.epoch }
 }
 

@@ -50,7 +50,7 @@ export function relaysReshapes({ log, config }: ElectionState, now: Instant): bo
 }
 
 /** Time since the master was last heard; null if it never was, or once its host has refused a reconnect. */
-export function heardMasterMs(state: ElectionState, now: Instant): number | null {
+function heardMasterMs(state: ElectionState, now: Instant): number | null {
   const at = heardAsMasterAt(state)
   const master = state.own
   if (at === null || master === null) return null
@@ -60,7 +60,7 @@ export function heardMasterMs(state: ElectionState, now: Instant): number | null
 }
 
 /** Time since any other electable node of the sync set was last heard (RG6). */
-export function heardSyncSetMs(state: ElectionState, now: Instant): number | null {
+function heardSyncSetMs(state: ElectionState, now: Instant): number | null {
   const at = heardSyncSetAt(state)
   return at === null ? null : Math.max(0, Math.floor(now - at))
 }

@@ -99,7 +99,7 @@ export interface GuardState {
   readonly role: GuardRole
 }
 
-export const ZERO_HASH = '0'.repeat(64) as Hash
+const ZERO_HASH = '0'.repeat(64) as Hash
 
 /** The base of an empty log. */
 export const EMPTY_BASE: LogBase = {

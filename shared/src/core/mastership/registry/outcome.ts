@@ -14,7 +14,7 @@ import type {
 } from './messages.ts'
 import type { Created, Registry, RegistryState } from './types.ts'
 
-export function summarize(registry: Registry): RegistrySummary {
+function summarize(registry: Registry): RegistrySummary {
   if (registry.status === 'absent') return { generation: null, epoch: null, version: null, master: null, syncSet: [] }
   const { generation, version } = registry
   if (registry.status === 'unfounded') return { generation, epoch: null, version, master: null, syncSet: [] }
