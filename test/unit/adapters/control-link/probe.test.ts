@@ -39,22 +39,29 @@ test.each([
   const server = createServer({ cert, key }, (_request, response) => response.end(JSON.stringify(HEALTH)))
   onTestFinished(() => void server.close())
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  expect(await probeControlPlane(`https://127.0.0.1:${(server.address() as AddressInfo).port}`)).toEqual(risks)
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+  expect(await probeControlPlane(url)).toEqual(risks)
+  // Only a failure is tried again before the next regular probe.
+  expect(await watched(url, { connected: true }).probe()).toBe(hours < 0 ? 5_000 : undefined)
 })
 
 test('[RG14] the alert needs two failed connections in a row, beside a session that works', async () => {
   const now = { connected: true, fails: true }
   const address = await serve((_, response) => (now.fails ? response.destroy() : response.end(JSON.stringify(HEALTH))))
-  const hooks: (() => unknown)[] = []
-  const add = (_: unknown, hook: () => unknown) => hooks.push(hook)
-  const node = { job: add, alert: add, notices: { trust: { ...EXPECTED, members: EXPECTED } } }
-  watchControlPlane(node as never, `http://${address}`, now)
-  const [probe, alert] = hooks
+  const { probe, alert } = watched(`http://${address}`, now)
   const raised: boolean[] = []
   for (const change of [{}, {}, { fails: false }, { fails: true }, { connected: false }, { connected: true }]) {
     Object.assign(now, change)
-    await probe!()
-    raised.push(alert!() !== null)
+    await probe()
+    raised.push(alert() !== null)
   }
   expect(raised).toEqual([false, true, false, false, false, false])
 })
+
+function watched(url: string, control: { readonly connected: boolean }) {
+  const hooks: (() => unknown)[] = []
+  const add = (_: unknown, hook: () => unknown) => hooks.push(hook)
+  const node = { job: add, alert: add, notices: { trust: { ...EXPECTED, members: EXPECTED } } }
+  watchControlPlane(node as never, url, control)
+  return { probe: hooks[0]!, alert: hooks[1]! }
+}

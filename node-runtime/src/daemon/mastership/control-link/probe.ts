@@ -76,7 +76,8 @@ export function watchControlPlane(
     const { members, authorityKeys } = notices.trust
     risks = await probeControlPlane(url, { genesis: members.genesis, authorityKeys })
     failures = control.connected && risks.some(({ what }) => what === 'connection') ? failures + 1 : 0
-    return risks.length > 0 ? AGAIN_MS : undefined
+    // The end of a certificate is known days ahead, and each probe is a request that Cloudflare bills.
+    return risks.some(({ what }) => what !== 'certificate') ? AGAIN_MS : undefined
   })
   alert('failover-at-risk', () => {
     const lasting = risks.filter(({ what }) => what !== 'connection' || (failures > 1 && control.connected))
