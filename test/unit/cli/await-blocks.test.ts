@@ -46,6 +46,13 @@ test.each([
   await awaitBlocks(RECOVERING, ask, parseHeights(heights), 1)
 })
 
+test('[RC5, CLI9] a dry run does not wait for blocks, and refuses what the command would refuse at once', async () => {
+  const answers = [inventory([tip('c1-n1', 400), tip('c1-n2', 900)])]
+  await awaitBlocks(RECOVERING, async () => answers.shift() ?? expect.unreachable(), undefined, null)
+  const withGap = inventory([tip('c1-n1', 8)], { kind: 'archive', heights: { from: 12, to: 20 } })
+  await expect(awaitBlocks(RECOVERING, async () => withGap, undefined, null)).rejects.toThrow('at stake')
+})
+
 test('[RC5] an unknown height of the master is not enough, and the wait ends with its recovery', async () => {
   const answers = [inventory([tip('c1-n2', 9)]), null]
   await expect(awaitBlocks(RECOVERING, async () => answers[0]!, undefined, 1)).rejects.toThrow(

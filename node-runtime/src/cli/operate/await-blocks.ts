@@ -39,13 +39,14 @@ export function requireConsent(
 /**
  * The blocks that the first answer shows are enough, because the chain may move.
  * @param ask null: this master no longer recovers
+ * @param progressWithinMs null: a dry run, which only says what it would wait for
  * @throws BatonError NOT_ELECTABLE
  */
 export async function awaitBlocks(
   { cluster, master }: { readonly cluster: string; readonly master: string },
   ask: () => Promise<Pick<Inventory, 'tips' | 'copies'> | null>,
   consent?: Span,
-  progressWithinMs = PROGRESS_WITHIN_MS,
+  progressWithinMs: number | null = PROGRESS_WITHIN_MS,
 ): Promise<void> {
   const heightIn = (inventory: Awaited<ReturnType<typeof ask>>) => {
     if (inventory === null) return Infinity
@@ -61,8 +62,9 @@ export async function awaitBlocks(
   const lacked = () => [{ from: Math.max(1, height + 1), to }]
   if (source === undefined || isConsented(lacked(), consent)) return
   const has = copyLine(source)
-  process.stderr.write(`${has}. Waiting until ${master} has them too.\n`)
-  while (!isConsented(lacked(), consent)) {
+  const waits = progressWithinMs === null ? 'Without --dry-run, the command waits' : 'Waiting'
+  process.stderr.write(`${has}. ${waits} until ${master} has them too.\n`)
+  while (progressWithinMs !== null && !isConsented(lacked(), consent)) {
     const next = await lookUntil(progressWithinMs, async () => {
       const now = heightIn(await ask())
       return now > height ? now : null

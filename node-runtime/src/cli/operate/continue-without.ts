@@ -138,7 +138,7 @@ export async function withAllBlocks(
     now = (await founded(client, state.cluster)).state
     return goesOn() ? inventory : null
   }
-  await awaitBlocks(state, ask, options.giveUp)
+  await awaitBlocks(state, ask, options.giveUp, options.dryRun === true ? null : undefined)
   return goesOn() ? now : withAllBlocks(client, now, options)
 }
 
