@@ -46,13 +46,21 @@ export const afterOneSwitch: Choices = (world, cluster) => {
 }
 
 /** Every node to which the mastership can be passed on safely, by any number of switches. */
-export const afterAnySwitches: Choices = (world, cluster) => {
+export const afterAnySwitches: Choices = (world, cluster) => passOn(world, cluster, afterOneSwitch(world, cluster))
+
+/** These nodes, and all that become master by further switches. @param may whether that master may hand over to that node */
+export function passOn(
+  world: TrueWorld,
+  cluster: TrueCluster,
+  first: readonly string[],
+  may = (_master: string, _node: string) => true,
+): readonly string[] {
   // A set also visits what is added while it is walked.
-  const reached = new Set(afterOneSwitch(world, cluster))
+  const reached = new Set(first)
   for (const master of reached) {
     if (!reachesArbiter(world, cluster, master)) continue
     for (const node of cluster.nodes)
-      if (world.areLinked(master, node) && couldLead(world, cluster, node)) reached.add(node)
+      if (world.areLinked(master, node) && couldLead(world, cluster, node) && may(master, node)) reached.add(node)
   }
   return [...reached]
 }

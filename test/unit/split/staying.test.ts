@@ -48,6 +48,27 @@ describe.each([
   })
 })
 
+describe('a master that does not reach the only fit node of its cluster', () => {
+  test.each([
+    ['the control plane', 3, { nodes: 3 }],
+    ['its own arbiter', 3, { nodes: 3, majorities: 2 }],
+    ['a line of four nodes', 4, { nodes: 4 }],
+  ])('[SP2] passes the mastership along the links, with %s', (_, length, options) => {
+    const { world, judge } = judged({ clusters: 2, ...options })
+    const inSyncSet = syncSetOf(world, 'c1')
+    const line = [...new Set([...inSyncSet, ...world.nodesOf('c1').map(({ node }) => node)])]
+    const last = line[length - 1]
+    judge.strike((wreck) =>
+      wreck.breakLinks('silent', (a, b) => {
+        if (a.cluster !== 'c1') return false
+        return b.cluster === 'c1' ? Math.abs(line.indexOf(a.node) - line.indexOf(b.node)) > 1 : a.node !== last
+      }),
+    )
+    expect(judge.verdict(30_000)).toMatchObject({ stuck: null, outcome: 'runs' })
+    expect([world.masterOf('c1')!.node, epochOf(world, 'c1'), violations(world)]).toEqual([last, length, []])
+  })
+})
+
 test('[SP2] moves that could cross take turns: own arbiters whose sites are parted only between members', () => {
   const { judge } = judged({ nodes: 3, majorities: 4 })
   judge.strike((wreck) => wreck.breakLinks('silent', (a, b) => a.site !== b.site && a.cluster !== b.cluster))

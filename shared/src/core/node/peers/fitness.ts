@@ -42,7 +42,8 @@ export function tendFitness(step: CurrentStep, links: ReadonlyMap<NodeId, Cluste
   const { now } = step.context
   const { cluster } = state.config.election
   const asMaster = state.election.role.kind === 'master'
-  const fitness = measureFitness(state, asMaster, now)
+  const measured = measureFitness(state, asMaster, now)
+  const fitness = isUnfit(measured) && !asMaster && leadsToFitNode(state, now) ? 'linked' : measured
   // Other clusters may still take this node for its master.
   const ability = asMaster ? measureAbility(state, now) : 'no'
   const { told } = state.peers
@@ -98,6 +99,21 @@ function measureFitness(state: NodeState, asMaster: boolean, now: Instant): Fitn
   if (lacksSecond(state, now) || !isQuorumWith(state, new Set(state.peers.links.values()))) return 'isolated'
   if (!isQuorum(able)) return 'stranded'
   return !asMaster && isQuorum(able.filter(({ node }) => !isUnfit(saidBy(state, node).fitness))) ? 'settled' : 'linked'
+}
+
+/**
+ * SP2: the unfit master cannot add a fit node that does not hear it. This node hears both, so it can take over, add that node, and hand over to it.
+ * No node takes its fitness from one that has taken it from another, because that one hears the master.
+ */
+function leadsToFitNode(state: NodeState, now: Instant): boolean {
+  const { own, view, peers, authority, config } = state.election
+  if (own === null || view === null || !authority.linkUp || !state.peers.links.has(own.node)) return false
+  if (!isUnfit(saidBy(state, own.node).fitness) || isUnheard(state.election, own.node, now)) return false
+  return [...peers].some(([node, { linkUp, heartbeat }]) => {
+    if (!linkUp || heartbeat?.electable !== true || node === own.node || view.syncSet.includes(node)) return false
+    const missesMaster = (heartbeat.heardMasterMs ?? Infinity) >= config.suspectAfterMs
+    return missesMaster && !isUnheard(state.election, node, now) && !isUnfit(saidBy(state, node).fitness)
+  })
 }
 
 function measureAbility(state: NodeState, now: Instant): Ability {

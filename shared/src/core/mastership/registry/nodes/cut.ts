@@ -1,9 +1,9 @@
 /** SP2: what the reports of a cluster's nodes say about the cut that has stranded its master. */
 import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
-import type { Voter } from '../../placement/sides.ts'
+import { areLinked, type Voter } from '../../placement/sides.ts'
 import type { Cut } from '../../placement/witness.ts'
-import { currentStandbys, successorsIn } from '../eligibility/electable.ts'
+import { currentStandbys, electableStandbys, successorsIn } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import type { RegistryContext } from '../messages.ts'
@@ -16,7 +16,7 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   const own = currentReport(registry, hearing, master, context.now)
   if (own?.links === undefined || own.stranded !== true) return null
   const stays = registry.recovery !== null || pauseAt(registry, context.wallClock) !== null
-  const successors = stays ? [] : successorsOf(registry, hearing, own.links, context)
+  const successors = stays ? [] : successorsOf(registry, hearing, context).keys()
   const voters = [master, ...successors].flatMap((node): readonly Voter[] => {
     const report = currentReport(registry, hearing, node, context.now)
     if (report === null) return []
@@ -31,17 +31,31 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   return { token: tokenOf(registry), voters }
 }
 
-/** The standbys that could take over, and then the nodes that the master could make its standby first. */
-function successorsOf(
+/**
+ * The nodes that could become master, nearest first, each with the node that takes over first on the way to it. These are the standbys, the nodes
+ * that the master could make its standby, and those that such a node could make its standby in turn.
+ */
+export function successorsOf(
   registry: FoundedRegistry,
   hearing: Hearing,
-  linksOfMaster: readonly NodeId[],
-  { wallClock }: RegistryContext,
-): readonly NodeId[] {
-  const others = linksOfMaster.filter((node) => !registry.syncSet.includes(node))
-  const able = (syncSet: readonly NodeId[]) =>
-    successorsIn(registry, currentStandbys({ ...registry, syncSet }, hearing, wallClock))
-  return [...able(registry.syncSet), ...able(others)]
+  { now, wallClock }: RegistryContext,
+): ReadonlyMap<NodeId, NodeId> {
+  const { master, syncSet, members } = registry
+  const linksOf = (node: NodeId) => ({ node, links: currentReport(registry, hearing, node, now)?.links ?? null })
+  const able = (standbys: typeof currentStandbys, nodes: readonly NodeId[]) =>
+    successorsIn(registry, standbys({ ...registry, syncSet: nodes }, hearing, wallClock)).filter(
+      (node) => currentReport(registry, hearing, node, now) !== null,
+    )
+  const addable = linksOf(master).links?.filter((node) => !syncSet.includes(node)) ?? []
+  const near = [...able(currentStandbys, syncSet), ...able(currentStandbys, addable)]
+  const firstOf = new Map(near.map((node) => [node, node]))
+  // A restarted node becomes current when it follows a master.
+  const others = able(electableStandbys, [...members.keys()])
+  // A map also visits what is added while it is walked.
+  for (const [node, first] of firstOf) {
+    for (const other of others) if (!firstOf.has(other) && areLinked(linksOf(node), linksOf(other))) firstOf.set(other, first)
+  }
+  return firstOf
 }
 
 /** A fresh report under the recorded token. */

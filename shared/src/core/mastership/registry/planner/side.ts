@@ -2,7 +2,7 @@
 import { sameToken } from '../../../../base/ids.ts'
 import { unchanged } from '../../../../base/step.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'
-import { cutOf } from '../nodes/cut.ts'
+import { cutOf, successorsOf } from '../nodes/cut.ts'
 import type { FoundedRegistry, RegistryState } from '../types.ts'
 import { forceMove } from './forced-move.ts'
 
@@ -20,5 +20,7 @@ export function move(state: Founded, { token, to, withinMs, why }: Input, contex
     return unchanged(state, { code: 'NOT_ELECTABLE', why: `${to} cannot replace a stranded master` })
   }
   if (state.registry.switchover?.due) return unchanged(state)
-  return forceMove(state, { cause: 'split', to, why, withinMs }, context.wallClock)
+  // The next master is stranded too, so the directory then names the next step.
+  const first = successorsOf(state.registry, state.hearing, context).get(to)!
+  return forceMove(state, { cause: 'split', to: first, why, withinMs }, context.wallClock)
 }
