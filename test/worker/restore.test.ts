@@ -268,6 +268,36 @@ test('[RG13] an empty registry offers when every node has answered, takes no for
   })
 })
 
+test.each([
+  ['a node before 0.6.0', () => ({})],
+  [
+    'a node that must re-sync',
+    ({ credential: hearsay }: RegistryView) => {
+      const memory = { promised: null, nodes: [], recovered: null, view: null, hearsay, isStored: false }
+      return { credential: null, reshape: null, memory }
+    },
+  ],
+])('[RG13] an empty registry takes the certificate of a lost master from the grant that %s shows', async (_, shown) => {
+  const cluster = fresh()
+  const [a, b] = await threeNodes(cluster)
+  const view = await b.seeState(({ syncSet }) => syncSet.length === 2)
+  await emptied(view)
+  const enter = async () => {
+    await b.connect({ hasGrant: true })
+    b.state = view
+    b.show(shown(view))
+    return b.report()
+  }
+  expect((await enter()).frozen).toContain(`It waits for ${a.node}.`)
+  await act(cluster, 'raise-generation', { generation: 1 })
+  await enter()
+  await act(cluster, 'accept-incomplete-restore', {})
+  expect(await b.seeState(({ generation, frozen }) => generation === 1 && frozen === null)).toMatchObject({
+    master: a.node,
+    recovering: true,
+  })
+})
+
 test('[RG13, ID3, ID8] an empty registry admits a named node whose join token has expired, and does not wait for a revoked one', async () => {
   const cluster = fresh()
   const [a, b, revoked] = await threeNodes(cluster)

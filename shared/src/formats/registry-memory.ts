@@ -1,7 +1,7 @@
 /** RG13: what a node keeps for a registry that has forgotten something. */
 
-import type { ClusterId, Generation, Jws, NetworkId, NodeId, Token } from '../base/ids.ts'
-import type { RegistryView } from './registry-view.ts'
+import type { ClusterId, Credential, Generation, Jws, NetworkId, NodeId, Token } from '../base/ids.ts'
+import type { QuarantineView, RegistryView } from './registry-view.ts'
 
 /** A registry asks for this generation. The authority signs it, so that no node can invent one. */
 export interface Offer {
@@ -18,20 +18,25 @@ export interface SignedOffer {
   readonly statement: Jws
 }
 
-/** The parts of a view that no signed statement has. */
-export type KeptView = Pick<
-  RegistryView,
-  | 'generation'
-  | 'epoch'
-  | 'version'
-  | 'members'
-  | 'bars'
-  | 'quarantine'
-  | 'orders'
-  | 'pause'
-  | 'lastClean'
-  | 'overruled'
->
+/** The parts of a view that a restore cannot take from signed statements. */
+export const KEPT_FIELDS = {
+  generation: true,
+  epoch: true,
+  version: true,
+  syncSet: true,
+  members: true,
+  bars: true,
+  quarantine: true,
+  orders: true,
+  pause: true,
+  lastClean: true,
+  overruled: true,
+} as const
+
+export interface KeptView extends Pick<RegistryView, keyof typeof KEPT_FIELDS> {
+  /** The last bars whose end the node has seen. */
+  readonly lifted?: readonly Pick<QuarantineView, 'node' | 'order'>[] | undefined
+}
 
 export interface RegistryMemory<Promised = Jws> {
   /** The last offer that the node has accepted. */
@@ -41,6 +46,10 @@ export interface RegistryMemory<Promised = Jws> {
   /** The last token under which the node has ended a recovery as master. */
   readonly recovered: Token | null
   readonly view: KeptView | null
+  /** The highest grant of a node that may have lost its disk, and with it a higher grant. Earlier registries would take it for a proof, so it is not shown as one. */
+  readonly hearsay?: Credential | undefined
+  /** The node is linked with the other masters of a quorum. They know the grants under which its member has voted, and its votes. */
+  readonly hasWitnesses?: boolean | undefined
   /** All that is shown with this is on disk. Only answers to `wantShown` wait for the commit. */
   readonly isStored: boolean
 }

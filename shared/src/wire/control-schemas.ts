@@ -13,6 +13,7 @@ import type { EngineReport } from '../formats/engine-report.ts'
 import { CHAIN_ID_CHARACTERS, RESULT_CHARACTERS, STRANDED_VOTES } from '../formats/engine-report.ts'
 import { FITNESS } from '../formats/fitness.ts'
 import { DELIVERY_ERRORS } from '../formats/node-errors.ts'
+import { KEPT_FIELDS } from '../formats/registry-memory.ts'
 import { credential } from '../formats/statements/schemas.ts'
 import { WAIT_KINDS } from '../formats/wait.ts'
 import type { FromAuthority } from './control.ts'
@@ -270,19 +271,16 @@ const memorySchema = z.object({
   nodes: id.nodeIds,
   recovered: id.token.nullable(),
   view: registryViewSchema
-    .pick({
-      generation: true,
-      epoch: true,
-      version: true,
-      members: true,
-      bars: true,
-      quarantine: true,
-      orders: true,
-      pause: true,
-      lastClean: true,
-      overruled: true,
+    .pick(KEPT_FIELDS)
+    .extend({
+      lifted: z
+        .array(quarantineViewSchema.pick({ node: true, order: true }))
+        .max(LIMITS.nodesPerCluster)
+        .optional(),
     })
     .nullable(),
+  hearsay: credential.optional(),
+  hasWitnesses: z.boolean().optional(),
   isStored: z.boolean(),
 })
 

@@ -29,6 +29,7 @@ export const RESTORE_MODEL = {
     ),
     defect('promiseIgnored', 'RG13: a node obeys the earlier registry', 'removalRecorded', 'leaderHasWhatIsHeld'),
     defect('syncSetSuffices', 'RG13: only the sync set must promise', 'hiddenMaster', 'leaderHasWhatIsHeld'),
+    defect('emptiedIgnored', 'RG13: an emptied node starts no recovery', 'emptiedMaster', 'leaderHasWhatIsHeld'),
     defect('promisedTwice', 'RG13: a generation is promised twice', 'withStandby', 'oneRegistryPerGeneration', 'step'),
   ],
 } as const

@@ -55,8 +55,13 @@ module restore {
     val t = led(mutant, { ...FIRST, token: 2, version: 3, master: "c", syncSet: Set("c"), recovering: true })
     { ...t, nodes: withStandby(mutant).nodes.set("c", t.nodes.get("c")), givenUpBelow: 2 }
 
+  /// The standby has taken over, held an entry alone, and lost its disk. The other nodes know nothing of it.
+  pure def emptiedMaster(mutant: str): State =
+    val t = withStandby(mutant).withNode("b", BLANK).withRegistry("x", { ...EMPTY, phase: "off" })
+    { ...t, copy: EMPTY, held: Set({ token: 2, id: 0 }), events: Set("emptied") }
+
   action begin(from: State, name: str): bool = s' = from
-  action init = any { s' = withStandby(""), s' = afterRecovery(""), s' = removalRecorded(""), s' = hiddenMaster("") }
+  action init = any { s' = withStandby(""), s' = afterRecovery(""), s' = removalRecorded(""), s' = hiddenMaster(""), s' = emptiedMaster("") }
 
   // ---- Nodes ----
 
@@ -136,7 +141,7 @@ module restore {
     val t = { ...s, nodes: NODES.mapBy(o => if (o == word.master or o.in(read)) s.nodes.get(o).following(master) else s.nodes.get(o)) }
     all {
       word.marked, read.forall(o => s.nodes.get(o).word.token <= word.token),
-      s' = (if (read == NODES) t else { ...t.noting("fallback"), givenUpBelow: highest(Set(s.givenUpBelow, word.token)) })
+      s' = (if (read == NODES and read.forall(o => s.nodes.get(o).whole)) t else { ...t.noting("fallback"), givenUpBelow: highest(Set(s.givenUpBelow, word.token)) })
         .deciding(r, { ...word, marked: false }),
     },
   }
@@ -171,17 +176,19 @@ module restore {
         .withRegistry(r, { ...registry, shown: registry.shown.union(Set((n, if (node.whole) node.word else NO_WORD))) }),
     }
 
+  /// An emptied node of the sync set may have had a later grant, so the cluster recovers.
   action complete(r: str): bool =
     val registry = s.registries.get(r)
     val best = registry.shown.fold(registry.word, (word, one) => if (one._2.isAbove(word)) one._2 else word)
     val marked = if (s.mutant == "endNotShown") best.recovering else best.marked
+    val lacksDisk = best.syncSet.exists(n => (n, NO_WORD).in(registry.shown)) and s.mutant != "emptiedIgnored"
     val hasVoted = s.held.exists(entry => entry.token == best.token)
     all {
       registry.phase == "offering", best != NO_WORD,
       registry.shown.map(one => one._1) == NODES or s.mutant == "syncSetSuffices",
-      best.syncSet.forall(n => registry.shown.exists(one => one._1 == n and one._2 != NO_WORD)),
+      best.syncSet.forall(n => registry.shown.exists(one => one._1 == n)),
       s' = { ...s, completed: s.completed.union(Set(registry.offer)) }
-        .withRegistry(r, { ...registry, phase: "deciding", word: { ...best, marked: marked } })
+        .withRegistry(r, { ...registry, phase: "deciding", word: { ...best, marked: marked or lacksDisk } })
         .noting(if (marked and hasVoted) "recoversAgain" else ""),
     }
 

@@ -55,7 +55,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'later-view-ignored',
     'an old copy that lacks only a bar does not freeze',
     move('eviction', 'snapshot', 'none'),
-    [RESTORE, 'return isLater ?', 'return false ?'],
+    [RESTORE, 'view && isNewer(view, registry) ?', 'false ?'],
   ),
   by(
     'RG13 a restore needs every promise',
@@ -104,7 +104,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('operations-vanish', 'a restore forgets bars, orders and the pause', move('eviction', 'empty', 'none'), [
     ADOPT,
-    'withOperations(wasReplaced ? withoutEarlier(adopted, grant) : adopted, view)',
+    'withOperations(wasReplaced ? withoutEarlier(adopted, view) : adopted, view)',
     'adopted',
   ]),
   defect(
@@ -131,8 +131,8 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     move('nothing', 'empty', 'lostNode'),
     [
       BEST,
-      'missing(restore, syncSet)',
-      'missing(restore, syncSet.filter((node) => !registry.members.get(node)?.revoked))',
+      '!provesGrant(restore.shown.get(node))',
+      '!provesGrant(restore.shown.get(node)) && !registry.members.get(node)?.revoked',
     ],
   ),
   defect('unsigned-generation-counts', 'a liar chooses the next generation', move('nothing', 'empty', 'liar'), [
@@ -153,6 +153,42 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     off(OFFER, 'unable.length > 0'),
     [RESTORE, 'restore?.only !== undefined', 'true'],
   ),
+  defect('emptied-standby-skipped', 'a restore does not miss the disk of an emptied node', sceneSpec('hiddenMaster'), [
+    BEST,
+    '!provesGrant(restore.shown.get(node))',
+    '!restore.shown.has(node)',
+  ]),
+  defect('hearsay-proves', 'an emptied node shows a grant that its peer has told it', sceneSpec('hiddenMaster'), [
+    BEST,
+    ' && shown.memory?.hearsay === undefined',
+    '',
+  ]),
+  defect('lone-member-falls-back', 'the only member is its own witness', sceneSpec('hiddenMaster'), [
+    MEMORY,
+    ' && linkedMasters(state).length > 0',
+    '',
+  ]),
+  defect('resync-blocks-restore', 'a standby that re-syncs shows no grant', sceneSpec('resyncingStandby'), [
+    MEMORY,
+    " && restart.phase.kind === 'asking'",
+    '',
+  ]),
+  defect(
+    'basis-not-stored',
+    'a node that recovers does not store the view of its claim',
+    sceneSpec('unheardMark'),
+    [MEMORY, 'mayRecover || ', ''],
+  ),
+  defect('own-log-read-late', 'a recovering master reads its own log only with a view', sceneSpec('unheardMark'), [
+    'node/log/receive-log-transfer.ts',
+    'isGranted ?',
+    'false ?',
+  ]),
+  defect('unseen-bar-dropped', 'a replaced registry drops all its bars', sceneSpec('wayBack'), [
+    ADOPT,
+    'one.node === bar.node && one.order === bar.order',
+    'true',
+  ]),
   defect('repair-by-rebuild', 'a repair discards the log and the promises', sceneSpec('wrongOnce'), [
     `${PLAYED}/scenes.ts`,
     'world.repair(host.node)',

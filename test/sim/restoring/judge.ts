@@ -1,8 +1,9 @@
 /** RG13: once all nodes reach one control plane, it must know their bars and pause, and a failover must work. An operator helps only where the manual says so. */
-import type { Version } from '@baton/shared/base/ids'
+import { sameToken, type Version } from '@baton/shared/base/ids'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
 import type { EdgeAuthority } from '../../support/world/authority.ts'
 import { describeRegistry, describeWorld } from '../../support/world/checks.ts'
+import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { Random } from '../../support/world/random.ts'
 import type { Stage } from '../faults/stage.ts'
@@ -22,6 +23,7 @@ export function restoreAndJudge(stage: Stage, seed: number, plot: Plot, broke: (
     if (plot.scene !== undefined) SCENES[plot.scene].play(play)
     for (const move of plot.moves) if (play.hosts.length === stage.world.nodesOf(CLUSTER).length) makeMove(play, move)
     if (plot.scene === undefined && play.hosts.length > 1) HISTORIES.failover(play)
+    else if (plot.scene === undefined) play.demandVote('the last node votes')
     return null
   } catch (error) {
     if (!(error instanceof Ended)) throw error
@@ -43,10 +45,12 @@ function makeMove(play: Play, move: Move): void {
   play.point(last)
   play.start()
   const hasOldNode = play.hosts.some(({ memory }) => memory === 'none')
+  const mayLoseBars = hasOldNode && play.needsOperator
   const isRestored = () => play.deciding === last && !isFrozen(last.state.registry)
   play.run(500)
   if ((play.needsOperator || hasOldNode) && !play.run(1_000, isRestored)) {
     stage.told('acceptIncomplete', `of ${play.hosts.map(({ node }) => node)}`)
+    play.needsOperator = true
     play.stopAllBut(last)
     last.operate({ act: 'accept-incomplete-restore' })
   }
@@ -57,9 +61,9 @@ function makeMove(play: Play, move: Move): void {
     known.bars.every((node) => bars.includes(node)) &&
     (known.pause === null || pause !== null) &&
     (master !== known.master || orders.length >= known.orders.length)
-  if (!hasOldNode || !play.needsOperator) play.demand('RG13 bars, orders and a pause stay', () => keeps, 0)
+  if (!mayLoseBars) play.demand('RG13 bars, orders and a pause stay', () => keeps, 0)
   const isWhole = () => {
-    if (awaitsOperator(play)) throw new Ended()
+    endRecovery(play)
     if (play.registry.pause !== null) last.operate({ act: 'resume' })
     for (const node of play.registry.bars) last.operate({ act: 'clear', node })
     return isRestored() && play.isWhole() && play.registry.bars.length === 0
@@ -68,12 +72,15 @@ function makeMove(play: Play, move: Move): void {
   while (play.run(300, () => !isWhole()))
 }
 
-/** RC4: no log ends the recovery after an incomplete restore, nor one whose mark its master had not stored. That takes three other members, or an operator. */
-function awaitsOperator({ registry: { recovery }, deciding, world, stage }: Play): boolean {
-  if (recovery?.lastClean.syncSet.length !== 0 || world.clusters.length >= 4) return false
-  if (deciding.givenUpBelow === null && !world.watch.promises.isMarkLost) return false
-  stage.told(deciding.givenUpBelow === null ? 'markLost' : 'incomplete', 'an operator must end the recovery')
-  return true
+/** RC4: below four members, only an operator ends a recovery for which no log counts. As the command does, this waits until the master has all blocks. */
+function endRecovery({ registry, deciding, world, stage, master, needsOperator }: Play): void {
+  if (registry.recovery?.lastClean.syncSet.length !== 0 || world.clusters.length >= 4) return
+  if (deciding.givenUpBelow === null && !needsOperator) return
+  const { recovery, guard, chain } = master.state
+  const isAhead = ({ alive, state }: Host) => alive && state.chain.tip.height > chain.tip.height
+  if (!master.alive || recovery === null || !sameToken(guard.token, registry) || stage.hosts.some(isAhead)) return
+  stage.told('endRecovery', `of ${master.node}`)
+  deciding.operate({ act: 'end-recovery' })
 }
 
 function targetOf(play: Play, { to }: Move, copy: Created): EdgeAuthority {

@@ -1,9 +1,12 @@
-/** GU8, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
+/** RG13, GU8, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
 import type { Ms } from '@baton/shared/base/ids'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
+import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import type { Host } from '../../support/world/host.ts'
+import { isFrozen } from '../../support/world/invariants/scene.ts'
+import { openCredential } from '../../support/world/statements.ts'
 import { miscounting } from '../faults/miscounting.ts'
 import { HISTORIES } from './mishaps.ts'
 import type { Play } from './play.ts'
@@ -15,6 +18,88 @@ interface Scene {
 }
 
 export const SCENES = {
+  emptiedStandby: {
+    title: '[RG13, RC3] a member of a larger network needs no operator when its standby and its registry come back empty',
+    network: [2, 2],
+    play(play) {
+      const to = play.deciding.another(null)
+      play.stopAllBut(to)
+      empty(play, play.standby)
+      play.point(to)
+      play.start()
+      play.demand('RG13 the cluster is whole again', () => play.deciding === to && play.isWhole())
+      HISTORIES.failover(play)
+    },
+  },
+  hiddenMaster: {
+    title: '[RG13] the only member does not go on by itself when its emptied standby may have been master',
+    network: [1, 2],
+    play(play) {
+      const { master, standby } = play
+      play.kill([master])
+      play.demandVote('a failover works')
+      const to = play.deciding.another(null)
+      play.stopAllBut(to)
+      empty(play, standby)
+      play.point(to)
+      play.start()
+      forbid(play, 'RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
+      const advice = whyStill(to.state as Parameters<typeof whyStill>[0], to.clock.now())
+      play.demand('RG13 status names the disk', () => /c1-n2 may have been master.*accept-incomplete/.test(`${advice}`), 0)
+    },
+  },
+  resyncingStandby: {
+    title: '[RG13, EL6] a standby that only has to re-sync starts no recovery',
+    network: [1, 2],
+    play(play) {
+      const to = play.deciding.another(null)
+      play.stopAllBut(to)
+      miscount(play, [play.standby])
+      play.demand('the standby must re-sync', () => play.standby.state.log.resync !== null, 0)
+      play.point(to)
+      play.demand('RG13 the registry is restored', () => play.deciding === to && play.registry.recovery === null)
+      play.demandVote('the master goes on')
+    },
+  },
+  unheardMark: {
+    title: '[RG13, RC3] a recovery ends by all logs, although no node has seen its mark before the registry was lost',
+    network: [1, 2],
+    play(play) {
+      const { standby, world, deciding } = play
+      play.kill()
+      play.start([standby])
+      world.run(10_000, () => play.master === standby)
+      const to = deciding.another(null)
+      play.point(to)
+      play.stopAllBut(to)
+      // As another member or the directory would tell it.
+      standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
+      play.run(100)
+      play.demand('the node recovers', () => standby.state.recovery !== null, 0)
+      play.demand('no view has the mark', () => standby.disk.view?.lastClean === null, 0)
+      play.start()
+      play.demand('RG13 no fallback is needed', () => play.deciding === to && play.isWhole(), 15_000)
+    },
+  },
+  wayBack: {
+    title: '[RG13, RG9] a replaced registry drops a bar that the other has lifted, and keeps one that no node has seen',
+    network: [1, 3],
+    play(play) {
+      const { deciding: first, master, standby } = play
+      const third = play.hosts.find((host) => host !== master && host !== standby)!
+      first.operate({ act: 'evict', id: 'seen', node: third.node })
+      play.run(500)
+      const second = first.another(null)
+      play.point(second)
+      first.operate({ act: 'evict', id: 'unseen', node: standby.node })
+      play.demand('RG13 the registry is restored', () => play.deciding === second && play.isWhole())
+      second.operate({ act: 'clear', node: third.node })
+      play.run(500)
+      play.point(first)
+      play.demand('RG13 the registry is restored', () => play.deciding === first && !isFrozen(play.registry))
+      play.demand('RG13 only the lifted bar ends', () => `${play.registry.bars}` === standby.node, 0)
+    },
+  },
   wrongOnce: {
     title:
       '[GU8] a standby with a wrong result repairs itself once a day, keeps its promise to a spare, and can take over',
@@ -145,6 +230,12 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
 function forbid(play: Play, rule: string, forMs: number, happens: () => boolean): void {
   const hasHappened = play.run(forMs, happens)
   play.demand(rule, () => !hasHappened, 0)
+}
+
+function empty(play: Play, host: Host): void {
+  play.kill([host])
+  play.run(150)
+  play.world.wipe(host.node)
 }
 
 function isStandby({ registry }: Play, { node }: Host): boolean {

@@ -134,11 +134,17 @@ export class Edge {
     const memory = host.memory === 'none' ? undefined : kept
     const lie = host.memory === 'invented' &&
       memory?.view && { view: { ...memory.view, generation: 1e6 as Generation } }
+    const highest = memory?.hearsay ?? credential
+    const grant = highest && (openCredential(highest)?.grant ?? null)
+    const isEmpty = this.#ends.get(session)!.state.registry.status === 'unfounded'
+    const named = new Set(
+      [...(memory?.view?.members ?? []), ...(grant && isEmpty ? [grant] : [])].map((one) => one.node),
+    )
     const shown = {
-      grant: credential && (openCredential(credential)?.grant ?? null),
+      grant,
       reshape: reshape && payloadIn<Reshape>(reshape),
       memory: memory && { ...memory, ...lie, promised: memory.promised && payloadIn<Offer>(memory.promised) },
-      vouched: memory?.view?.members.map((one) => registrationOf(this.#ports.hosts.get(one.node)!)),
+      vouched: [...named].map((one) => registrationOf(this.#ports.hosts.get(one)!)),
     }
     this.#inOrder(`>${session}`, () => {
       if (this.#hearsFrom(host)) this.#ends.get(session)!.input({ kind: 'shown', node, session, ...shown })

@@ -1,11 +1,33 @@
-import type { NodeId } from '@baton/shared/base/ids'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { describe, expect, test } from 'vitest'
-import { A, B, C, foundedCluster, token } from './fixture.ts'
+import { A, B, C, foundedCluster, RegistryUnderTest, token } from './fixture.ts'
 import { restored } from './restored.ts'
 
 const OWN = { kind: 'own' } as const
 
+test('[RG13] a long reason of a freeze keeps its beginning, and the advice', () => {
+  const { registry, state, now } = foundedCluster()
+  const frozen = { ...registry, frozen: `ann: ${'why '.repeat(LIMITS.whyCharacters)}` }
+  const text = whyStill({ ...state, registry: frozen }, now as Instant)
+  expect(text).toMatch(/^ann: why .*raise-generation c1$/)
+  expect(text).toHaveLength(LIMITS.whyCharacters)
+})
+
 describe('accept-incomplete-restore', () => {
+  test('[RG8] an empty registry records a master that it knows, although a higher grant names one that it does not', () => {
+    const { granted } = restored()
+    const cluster = new RegistryUnderTest()
+    cluster.create()
+    cluster.raise(1)
+    for (const node of [A, C]) cluster.register(node)
+    cluster.shows(C, granted)
+    cluster.shows(A, foundedCluster().registry.lastGrant)
+    cluster.operator({ act: 'accept-incomplete-restore' })
+    expect(cluster.registry).toMatchObject({ master: A, generation: 1, recovery: { lastClean: { syncSet: [] } } })
+  })
+
   test('[RG8, RC3] ends the wait: the next grant is recovering, based on the best state that was shown', () => {
     const { cluster, granted, addedC } = restored()
     cluster.shows(B, granted, addedC)

@@ -21,8 +21,6 @@ interface Promised {
 }
 
 export class Promises {
-  /** A restore has adopted a recovering grant of which its master had stored no view. */
-  isMarkLost = false
   readonly #scene: Scene
   readonly #held: Held
   readonly #lying: ReadonlySet<ClusterId>
@@ -110,12 +108,6 @@ export class Promises {
     const { cluster, generation, offer, lastGrant, recovery } = is
     const completed = this.#completed.get(cluster) ?? []
     this.#completed.set(cluster, [...completed, generation])
-    const witnesses = hosts.get(is.master)!.memory === 'none' ? this.#counted(cluster) : [hosts.get(is.master)!]
-    const isSeen = witnesses.some(
-      ({ memory, disk: { view } }) =>
-        memory !== 'none' && view && compareTokens(view, lastGrant) >= 0 && view.epoch >= lastGrant.epoch,
-    )
-    if (recovery !== null && !isSeen) this.isMarkLost = true
     if (offer === undefined || was.restore?.only !== undefined || !events.some(({ event }) => event === 'restored'))
       return
     if (completed.includes(generation)) breach('RG13 one registry completes a generation', `${cluster}: ${generation}`)
@@ -125,6 +117,8 @@ export class Promises {
     }
     for (const grant of authorities.get(cluster)!.grants)
       if (grant.generation < generation && compareTokens(grant, lastGrant) > 0) grant.isOverruled = true
+    const mayBeEmptied = is.syncSet.some((node) => hosts.get(node)!.lostDisks > 0)
+    if (recovery?.lastClean.short !== undefined && mayBeEmptied) return
     const { registry: earlier } = authorities.get(cluster)!.state
     if (earlier.status !== 'founded' || !sameToken(earlier.lastGrant, lastGrant)) return
     const { recovered } = hosts.get(is.master)!.disk

@@ -21,7 +21,7 @@ export function viewToken(view: RegistryView): Token {
 }
 
 /** True when `next` is a later state of the registry: a restored one has a higher generation (RG8). */
-export function isNewer(next: RegistryView, known: Pick<RegistryView, 'generation' | 'version'> | null): boolean {
+export function isNewer(next: Pick<RegistryView, 'generation' | 'version'>, known: typeof next | null): boolean {
   return (
     known === null ||
     next.generation > known.generation ||

@@ -56,7 +56,7 @@ export interface Recovery {
   readonly lastClean: LastClean
 }
 
-/** The verified statements that one node has shown from its disk. A node without a grant has lost its disk. */
+/** The verified statements that one node has shown from its disk. A node without a grant, or with hearsay, may have lost its disk. */
 export interface Shown {
   /** The highest grant. */
   readonly grant: Grant | null

@@ -2,19 +2,22 @@
 
 import { sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
-import type { KeptView, SignedOffer } from '../../../formats/registry-memory.ts'
+import { KEPT_FIELDS, type KeptView, type SignedOffer } from '../../../formats/registry-memory.ts'
+import type { RegistryView } from '../../../formats/registry-view.ts'
 import { isNewer } from '../../mastership/election/known.ts'
 import type { ToAuthority } from '../../mastership/registry/node-requests.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
+import { linkedMasters, reachesQuorum } from '../peers/masters.ts'
 import { knownNodes, type NodeState } from '../state.ts'
 
 /**
- * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. A node that must re-sync shows neither: it may have
- * lost its disk, and know only what others have told it since (EL6).
+ * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. A node that must re-sync may have lost its disk
+ * (EL6). So its grant is only hearsay until it has been told the highest token (RG2).
  */
 export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority, { t: 'shown' }> {
   const { config, peers, election, log, restart } = state
-  const own = log.resync === null ? peers.masterships.get(config.election.cluster) : undefined
+  const known = peers.masterships.get(config.election.cluster)
+  const own = log.resync !== null && restart.phase.kind === 'asking' ? undefined : known
   const reshape = own && log.reshape && sameToken(log.reshape.reshape, own) ? log.reshape.statement : null
   const nodes = [...new Set(knownNodes(state))]
     .filter((node) => !election.revoked.has(node))
@@ -24,6 +27,9 @@ export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority
     nodes,
     recovered: log.recovered,
     view: restart.view ?? null,
+    hearsay: own === undefined ? known?.credential : undefined,
+    // The votes that a signer gives to its engine do not reach the other members.
+    hasWitnesses: config.signs !== true && linkedMasters(state).length > 0 && reachesQuorum(state),
     isStored,
   }
   return { t: 'shown', credential: own?.credential ?? null, reshape, memory }
@@ -38,29 +44,25 @@ export function promiseAndShow(step: CurrentStep, promised: SignedOffer | null):
   step.send.push({ kind: 'shown', message: shownBy(step.state, true) })
 }
 
-export function keepView(step: CurrentStep): void {
+/** @param mayRecover this node claims a grant that may be recovering. Its mark follows from this view, and the next one may never arrive. */
+export function keepView(step: CurrentStep, mayRecover = false): void {
   const { election, restart, config } = step.state
   const { view: kept = null } = restart
   // MJ1: arbiter nodes have the registry itself.
-  if (election.view?.frozen !== null || config.arbiterNodes?.length || !isNewer(election.view, kept)) return
-  const {
-    generation,
-    epoch,
-    version,
-    members,
-    bars,
-    quarantine = [],
-    orders,
-    pause,
-    lastClean,
-    overruled = null,
-  } = election.view
-  const view = { generation, epoch, version, members, bars, quarantine, orders, pause, lastClean, overruled }
-  setRestart(step, { view })
-  if (kept === null || contentOf(view) !== contentOf(kept)) step.write.push({ kind: 'view', view })
+  if (election.view?.frozen !== null || config.arbiterNodes?.length) return
+  const view = kept === null || isNewer(election.view, kept) ? keptOf(election.view, kept) : kept
+  if (view !== kept) setRestart(step, { view })
+  if (mayRecover || kept === null || contentOf(view) !== contentOf(kept)) step.write.push({ kind: 'view', view })
+}
+
+function keptOf(view: RegistryView, before: KeptView | null): KeptView {
+  const fields = Object.entries(view).filter(([name, value]) => name in KEPT_FIELDS && value !== undefined)
+  const ended = before?.quarantine?.flatMap(({ node, order }) => (view.bars.includes(node) ? [] : { node, order }))
+  const lifted = [...(before?.lifted ?? []), ...(ended ?? [])].slice(-LIMITS.nodesPerCluster)
+  return { ...(Object.fromEntries(fields) as KeptView), lifted }
 }
 
 /** Without what a clean failover changes, so that it waits for no further write. */
-function contentOf({ epoch, version: _, ...view }: KeptView): string {
+function contentOf({ epoch, version: _, syncSet: __, ...view }: KeptView): string {
   return JSON.stringify([view, view.lastClean && epoch])
 }

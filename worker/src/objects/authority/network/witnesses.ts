@@ -1,10 +1,11 @@
 /** RG8: collects what the cluster's nodes and the network's directory know. A restored registry may have forgotten it. */
 
-import { sameToken } from '@baton/shared/base/ids'
+import { type Credential, sameToken } from '@baton/shared/base/ids'
 import { failure } from '@baton/shared/base/result'
 import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { ListedNode } from '@baton/shared/formats/registry-view'
 import type { Grant } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { nodeKeys, verifyListed, verifyMemory, verifyShown } from '../registry/statements.ts'
@@ -43,9 +44,15 @@ export class Witnesses {
       return refusals.frame(open, failure('PEER_UNEXPECTED', why))
     }
     sockets.keep(socket, { ...open, shown: true })
-    const verified = await verifyShown(trust, cluster.cluster, message)
+    const credential = message.memory?.hearsay ?? message.credential
+    const verified = await verifyShown(trust, cluster.cluster, { ...message, credential })
     const memory = message.memory && (await verifyMemory(trust, cluster.cluster, message.memory))
-    const unknown = memory?.view?.members.filter((one) => nodeKeys(registry())(one.node) === undefined) ?? []
+    const unknown = namedBy(
+      registry(),
+      memory?.view?.members ?? [],
+      verified.ok ? verified.value.grant : null,
+      credential,
+    )
     const listed = await verifyListed(trust, cluster.cluster, unknown)
     // The last master may have recovered the cluster without the nodes that show their statements now. The directory knows its grant.
     await this.#heardInRestore(registry())
@@ -87,6 +94,24 @@ export class Witnesses {
     this.#asked = restores ? (this.#asked ?? this.askDirectory()) : null
     return this.#asked
   }
+}
+
+/** Never resolves (RFC 6761). The node's first session replaces it. */
+const NO_ADDRESS = 'unknown.invalid:1'
+
+/** RG13: the nodes that the registry lacks. An empty one needs the master, also from a node that has stored no view: its certificate comes with the grant. */
+function namedBy(
+  registry: Registry,
+  listed: readonly ListedNode[],
+  grant: Grant | null,
+  credential: Credential | null,
+) {
+  const unknown = listed.filter(({ node }) => nodeKeys(registry)(node) === undefined)
+  if (grant === null || credential === null || registry.status !== 'unfounded' || registry.members.has(grant.node))
+    return unknown
+  const said = { peerAddress: NO_ADDRESS, apiAddress: NO_ADDRESS, priority: 0, noFailover: false }
+  const master = { ...said, node: grant.node, certificate: credential.certificate }
+  return unknown.some(({ node }) => node === grant.node) ? unknown : [...unknown, master]
 }
 
 /** Without a restore, the directory normally repeats what this registry has sent to it. */

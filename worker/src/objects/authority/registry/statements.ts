@@ -62,7 +62,7 @@ export async function verifyMemory(
 }
 
 /** RG13: those of these nodes whose certificates lead to the owner of the cluster. */
-export async function verifyListed(trust: Trust, cluster: ClusterId, listed: readonly ListedNode[]) {
+export async function verifyListed(trust: Trust, cluster: ClusterId, listed: readonly Omit<ListedNode, 'site'>[]) {
   const chains = await Promise.all(listed.map(({ certificate }) => verifyChain(trust, certificate)))
   return listed.flatMap(({ revoked: _, ...said }, at) => {
     const chain = chains[at]!

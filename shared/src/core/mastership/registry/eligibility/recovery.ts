@@ -1,8 +1,11 @@
 /** RG6: when a node without the logged votes of the previous master may become a recovering master. */
 
-import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
+import { type Instant, type NodeId, sameToken, type Token } from '../../../../base/ids.ts'
 import { faultsTolerated } from '../../../../base/quorum.ts'
-import type { Claim } from '../../../../formats/statements/types.ts'
+import type { KeptView } from '../../../../formats/registry-memory.ts'
+import type { LastClean } from '../../../../formats/registry-view.ts'
+import type { Claim, Grant } from '../../../../formats/statements/types.ts'
+import { nextToken } from '../../election/known.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { type FoundedRegistry, grantedToken, type Hearing, type Recovery } from '../types.ts'
 import { electableStandbys, electionRefusal, hasWholeLog, logIsShort, refusal } from './electable.ts'
@@ -57,6 +60,13 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   if (short.length === 0) return registry.recovery ?? { lastClean: clean }
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
   return { lastClean: { token: clean.token, syncSet, short: [...(clean.short ?? []), ...short] } }
+}
+
+/** RG13: the mark of a recovering grant, from the view on which its claim was based; null for any other view. It does not say which logs seemed short. */
+export function markFromBasis(view: KeptView | null | undefined, grant: Token & Pick<Grant, 'version'>): LastClean | null {
+  if (view?.version !== grant.version - 1 || !sameToken(nextToken(view), grant)) return null
+  const { generation, epoch, syncSet, lastClean } = view
+  return lastClean ?? { token: { generation, epoch }, syncSet }
 }
 
 interface SignOfLife {

@@ -1,6 +1,6 @@
 /** RG8: chooses the master and sync set that a restore takes over: those of the highest signed statement that was shown or is recorded. */
 import { compareTokens, type NodeId, sameToken, type Token, type Version } from '../../../../base/ids.ts'
-import type { Created, KnownGrant, Restore } from '../types.ts'
+import type { Created, KnownGrant, Restore, Shown } from '../types.ts'
 
 /** Most nodes named in one text: the links limit its length. */
 const NAMED = 8
@@ -12,6 +12,8 @@ export interface Best {
   readonly version: Version
   /** Why a newer master or sync set may exist; null: none can. */
   readonly doubt: string | null
+  /** RG13: the nodes of the sync set that may have lost their disks, if nothing else is in doubt. */
+  readonly emptied: readonly NodeId[]
 }
 
 /** Null when no grant was shown and none is recorded. */
@@ -37,12 +39,17 @@ export function bestOf(registry: Created): Best | null {
     syncSet = reshape.syncSet
     version = (reshape.version + 1) as Version
   }
-  return {
-    grant,
-    syncSet,
-    version,
-    doubt: doubtAbout(grant, grants, reshapes) ?? foundedTwice(restore, grant) ?? missing(restore, syncSet),
-  }
+  const conflict = doubtAbout(grant, grants, reshapes) ?? foundedTwice(restore, grant)
+  // The disk of each may hold a higher grant, or has held one.
+  const silent = syncSet.filter((node) => !provesGrant(restore.shown.get(node)))
+  const waits = silent.length === 0 ? null : `restore in progress: waiting for the grants of ${named(silent)}`
+  const hasAnswered = (node: NodeId) => restore.shown.get(node)?.memory !== undefined
+  const emptied = conflict === null && silent.every(hasAnswered) ? silent : []
+  return { grant, syncSet, version, doubt: conflict ?? waits, emptied }
+}
+
+function provesGrant(shown: Shown | undefined): boolean {
+  return shown !== undefined && shown.grant !== null && shown.memory?.hearsay === undefined
 }
 
 /** What a restore still waits for; null when no restore is in progress. */
@@ -92,10 +99,4 @@ function doubtAbout(best: KnownGrant, grants: readonly KnownGrant[], reshapes: r
     return 'restore in progress: a node has shown a reshape, but no node has shown the grant it belongs to'
   }
   return null
-}
-
-/** Waits for each node of the sync set that has shown no grant: its disk may hold a higher one. */
-function missing(restore: Restore, syncSet: readonly NodeId[]): string | null {
-  const silent = syncSet.filter((node) => (restore.shown.get(node)?.grant ?? null) === null)
-  return silent.length === 0 ? null : `restore in progress: waiting for the grants of ${named(silent)}`
 }

@@ -4,7 +4,9 @@ import { type Epoch, type NodeId, sameToken, type Token, type Version } from '..
 import { LIMITS } from '../../../../base/limits.ts'
 import type { KeptView } from '../../../../formats/registry-memory.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'
+import type { Grant } from '../../../../formats/statements/types.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
+import { markFromBasis } from '../eligibility/recovery.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
 import { switchesAfterRestore } from '../planner/limits.ts'
 import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from '../types.ts'
@@ -15,21 +17,41 @@ import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from
  */
 export function acceptIncomplete(registry: Created): Created {
   const version = (registry.version + 1) as Version
-  const best = bestOf(registry)
-  const registered = best === null ? undefined : registry.members.get(best.grant.node)
-  if (best === null || (registered === undefined && registry.status === 'unfounded')) {
-    return { ...registry, version, restore: null }
-  }
+  const best = bestOf(registry.status === 'founded' ? registry : withRegisteredMasters(registry))
+  if (best === null) return { ...registry, version, restore: null }
   // A later sync set may have left out all nodes that have shown their grants, so no log is known to be complete (RC3).
   const { token } = recoveryOf(registry, best)?.lastClean ?? { token: tokenIn(best.grant) }
   const recovery: Recovery = { lastClean: { token, syncSet: [] } }
   // The registry has no certificate of a node that never registered. So the recorded master stays, and the cluster is marked as recovering.
-  if (registered === undefined && registry.status === 'founded') {
+  if (!registry.members.has(best.grant.node) && registry.status === 'founded') {
     return { ...registry, version, restore: null, recovery, orders: ordersAfter(registry, registry.master) }
   }
   // The sync set can name only registered nodes.
   const syncSet = best.syncSet.filter((node) => registry.members.has(node))
   return { ...adopt(registry, { ...best, syncSet }), recovery }
+}
+
+/** An empty registry can record only a master whose certificate it has. An earlier one does too, because the next grant is recovering. */
+function withRegisteredMasters(registry: Created): Created {
+  const { restore, members } = registry
+  if (restore === null) return registry
+  const usable = (grant: Grant | null) => (grant !== null && members.has(grant.node) ? grant : null)
+  const shown = new Map([...restore.shown].map(([node, one]) => [node, { ...one, grant: usable(one.grant) }]))
+  return { ...registry, restore: { shown, elsewhere: usable(restore.elsewhere) } }
+}
+
+/**
+ * RG13: an emptied node may have been master unseen, alone in its sync set. So the cluster recovers, and that node's log is missing (RC3). Another log
+ * allows the fallback only if other members would know of such a master.
+ */
+export function adoptEmptied(registry: Created, best: Best): FoundedRegistry {
+  const earlier = recoveryOf(registry, best)
+  const isBelieved = (node: NodeId) =>
+    earlier === null && !best.emptied.includes(node) && registry.restore?.shown.get(node)?.memory?.hasWitnesses === true
+  const token = earlier?.lastClean.token ?? tokenIn(best.grant)
+  const syncSet = best.syncSet.filter(isBelieved)
+  const short = best.syncSet.filter((node) => syncSet.length > 0 && !isBelieved(node))
+  return { ...adopt(registry, best), recovery: { lastClean: { token, syncSet, short } } }
 }
 
 /** Takes over master and sync set from `best`, under the new generation, so that no token is granted twice. */
@@ -58,13 +80,16 @@ export function adopt(registry: Created, best: Best): FoundedRegistry {
     registry.offer !== undefined &&
     founded !== null &&
     Math.min(view.generation, grant.generation) > founded.lastGrant.generation
-  return withOperations(wasReplaced ? withoutEarlier(adopted, grant) : adopted, view)
+  return withOperations(wasReplaced ? withoutEarlier(adopted, view) : adopted, view)
 }
 
-/** RG13: another registry has decided meanwhile, and may have lifted what this one had. What still holds is in the view. */
-function withoutEarlier(registry: FoundedRegistry, { issuedAt }: KnownGrant): FoundedRegistry {
-  const quarantine = registry.quarantine.filter(({ at }) => at > issuedAt)
-  const bars = quarantine.map(({ node }) => node)
+/** RG13: another registry has decided meanwhile. A bar of this one ends only if the view has seen it end: the other may never have known it. */
+function withoutEarlier(registry: FoundedRegistry, { lifted = [] }: KeptView): FoundedRegistry {
+  const ended = registry.quarantine.filter((bar) =>
+    lifted.some((one) => one.node === bar.node && one.order === bar.order),
+  )
+  const quarantine = registry.quarantine.filter((bar) => !ended.includes(bar))
+  const bars = registry.bars.filter((node) => !ended.some((bar) => bar.node === node))
   const orders = registry.orders.filter(({ node }) => bars.includes(node))
   const dropped = registry.orders.filter((one) => !orders.includes(one)).map(({ id }) => id)
   const ordersSeen = registry.ordersSeen.filter((id) => !dropped.includes(id))
@@ -106,12 +131,13 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   const view = viewOf(registry, grant.node)
   // An earlier restore has set this mark, and has granted nothing since.
   if (view?.lastClean && view.generation > grant.generation) return { lastClean: view.lastClean }
-  const recovered = registry.restore?.shown.get(grant.node)?.memory?.recovered
+  const { recovered, view: own } = registry.restore?.shown.get(grant.node)?.memory ?? {}
   if (recovered && sameToken(recovered, grant)) return null
   if (isRecorded) return registry.recovery
   if (!grant.recovering) return null
   if (view && sameToken(view, grant)) return view.lastClean && { lastClean: view.lastClean }
-  return { lastClean: { token: tokenIn(grant), syncSet: [] } }
+  // A master that has stored only the view of its claim has not ended this recovery.
+  return { lastClean: markFromBasis(own, grant) ?? { token: tokenIn(grant), syncSet: [] } }
 }
 
 function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {

@@ -6,12 +6,13 @@ import { stepOf } from '../../../../base/step.ts'
 import type { Offer, RegistryMemory } from '../../../../formats/registry-memory.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'
 import type { Grant, Reshape } from '../../../../formats/statements/types.ts'
+import { isNewer } from '../../election/known.ts'
 import { contradicted } from '../eligibility/freeze.ts'
-import { bestOf, unanswered } from '../eligibility/restore-best.ts'
+import { bestOf, named, unanswered } from '../eligibility/restore-best.ts'
 import type { RegistryEvent, RegistryEvidence, RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
 import type { Created, RegistryState, Restore, Shown } from '../types.ts'
-import { acceptIncomplete, adopt } from './restore-adopt.ts'
+import { acceptIncomplete, adopt, adoptEmptied } from './restore-adopt.ts'
 
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type State = RegistryState & { readonly registry: Created }
@@ -61,12 +62,14 @@ export function shown(state: State, input: Input<'shown'>): RegistryStep {
   const more = knowsMore(registry, grant, reshape) ?? remembersMore(registry, memory)
   if (more !== null) return conflicting(state, node, more, evidence)
   if (registry.restore === null || !counts(registry, input)) return stepOf(state)
-  const known = registry.restore.shown.get(node) ?? { grant: null, reshape: null }
+  const known: Shown = registry.restore.shown.get(node) ?? { grant: null, reshape: null }
+  // A grant that is kept stays hearsay if it was.
+  const said = grant === null && known.grant !== null ? known.memory : memory
   const restore = {
     ...registry.restore,
     shown: new Map(registry.restore.shown).set(node, {
       ...better(known, input),
-      ...(memory && { memory: withoutNodes(memory) }),
+      ...(said && { memory: withoutNodes(said) }),
     }),
   }
   return learned(state, { ...registry, restore }, node, evidence)
@@ -124,6 +127,10 @@ export function endOf(registry: Created) {
     const why = `all nodes of the sync set of ${who} have shown their grants, and none is newer. Repeat any eviction or pause that ${who} has not seen`
     return { event: 'restored', registry: adopt(registry, best), about: { who, why } } as const
   }
+  if (offer !== undefined && restore.only === undefined && best?.emptied.length) {
+    const why = `all nodes have answered, but the cluster recovers: ${named(best.emptied)} may have lost a later grant with a disk`
+    return { event: 'restored', registry: adoptEmptied(registry, best), about: { why } } as const
+  }
   if (restore.only === undefined) return null
   const why = 'all nodes that are not fenced have shown their statements'
   return { event: 'restore-accepted', registry: acceptIncomplete(registry), about: { why } } as const
@@ -171,12 +178,11 @@ function knowsMore(registry: Created, grant: Grant | null, reshape: Reshape | nu
 }
 
 /** RG13: the same for a promise or a view. */
-function remembersMore({ generation, version, offer }: Created, memory: Shown['memory']): string | null {
+function remembersMore(registry: Created, memory: Shown['memory']): string | null {
   const { promised, view } = memory ?? {}
-  if (promised && promised.generation >= generation && promised.id !== offer)
+  if (promised && promised.generation >= registry.generation && promised.id !== registry.offer)
     return `it has promised generation ${promised.generation} to another registry`
-  const isLater = view && (view.generation - generation || view.version - version) > 0
-  return isLater ? 'it has seen a later state of the registry than the recorded one' : null
+  return view && isNewer(view, registry) ? 'it has seen a later state of the registry than the recorded one' : null
 }
 
 function conflicting(state: State, who: string, why: string, evidence: RegistryEvidence): RegistryStep {

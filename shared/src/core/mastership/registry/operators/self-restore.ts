@@ -116,8 +116,11 @@ function offerObstacle({ registry, hearing }: State, now: Instant): string | nul
   const unable = present.filter((node) => restore.shown.get(node)?.memory === undefined)
   if (unable.length > 0)
     return `It needs a promise of ${named(unable)}. Nodes before 0.6.0 give none: for them, stop any other control plane, and ${byHand}`
-  const { doubt = 'no node has shown a grant' } = bestOf({ ...registry, restore }) ?? {}
-  return doubt === null ? null : `All nodes answer, but their disks lack something (${doubt}): ${byHand}`
+  const { doubt = 'no node has shown a grant', emptied = [] } = bestOf({ ...registry, restore }) ?? {}
+  if (emptied.length === 0) return doubt && `All nodes answer, but their disks lack something (${doubt}): ${byHand}`
+  if (heard.some(([, { memory }]) => memory?.hasWitnesses)) return null
+  const unknown = `${named(emptied)} may have been master alone on a disk that is lost, and no other member could tell`
+  return `All nodes answer, but ${unknown}. Put that disk back, or start the other members. Otherwise ${byHand}`
 }
 
 /** Why the registry grants nothing, and what ends that. Null: it grants. */
@@ -129,7 +132,7 @@ export function whyStill(state: State, now: Instant): string | null {
     frozen === null
       ? `If a node is lost for good, fence it, and run baton restore accept-incomplete ${cluster}`
       : (offerObstacle(state, now) ?? 'It restores itself within seconds')
-  return `${why}. ${end}`.slice(-LIMITS.whyCharacters)
+  return `${why.slice(0, LIMITS.whyCharacters - end.length - 2)}. ${end}`
 }
 
 function wantShown({ network, cluster, generation, restore, offer: id }: Created, session: string): RegistrySend {
