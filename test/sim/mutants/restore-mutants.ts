@@ -173,12 +173,11 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     " && restart.phase.kind === 'asking'",
     '',
   ]),
-  defect(
-    'basis-not-stored',
-    'a node that recovers does not store the view of its claim',
-    sceneSpec('unheardMark'),
-    [MEMORY, 'mayRecover || ', ''],
-  ),
+  defect('basis-not-stored', 'a node that recovers does not store the view of its claim', sceneSpec('unheardMark'), [
+    MEMORY,
+    'mayRecover || ',
+    '',
+  ]),
   defect('own-log-read-late', 'a recovering master reads its own log only with a view', sceneSpec('unheardMark'), [
     'node/log/receive-log-transfer.ts',
     'isGranted ?',

@@ -19,7 +19,8 @@ interface Scene {
 
 export const SCENES = {
   emptiedStandby: {
-    title: '[RG13, RC3] a member of a larger network needs no operator when its standby and its registry come back empty',
+    title:
+      '[RG13, RC3] a member of a larger network needs no operator when its standby and its registry come back empty',
     network: [2, 2],
     play(play) {
       const to = play.deciding.another(null)
@@ -45,7 +46,11 @@ export const SCENES = {
       play.start()
       forbid(play, 'RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
       const advice = whyStill(to.state as Parameters<typeof whyStill>[0], to.clock.now())
-      play.demand('RG13 status names the disk', () => /c1-n2 may have been master.*accept-incomplete/.test(`${advice}`), 0)
+      play.demand(
+        'RG13 status names the disk',
+        () => /c1-n2 may have been master.*accept-incomplete/.test(`${advice}`),
+        0,
+      )
     },
   },
   resyncingStandby: {

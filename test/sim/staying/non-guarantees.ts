@@ -1,6 +1,15 @@
 /** The placements that Baton does not promise to find. docs/operate/splits.md names them, and each campaign counts them. */
 import type { Shortfall } from './judge.ts'
-import { afterOneSwitch, type Choices, findPlacement, findVoter, passOn, type TrueWorld, withoutSwitch } from './oracle.ts'
+import {
+  afterOneSwitch,
+  type Choices,
+  findPlacement,
+  findVoter,
+  passOn,
+  type TrueCluster,
+  type TrueWorld,
+  withoutSwitch,
+} from './oracle.ts'
 
 /** The name of the non-guarantee under which every remedy of this shortfall falls; null if there is a remedy that Baton must find. */
 export function excuseFor(world: TrueWorld, { cluster, voting, slow }: Shortfall): string | null {

@@ -57,7 +57,9 @@ export function readOwnLog(step: CurrentStep): void {
   if (recovery === null) return
   const { grant } = election
   const isGranted = grant !== null && sameToken(grant.mastership, guard.token)
-  const clean = lastClean(step.state) ?? (isGranted ? markFromBasis(restart.view, { ...guard.token, version: grant.version }) : null)
+  const clean =
+    lastClean(step.state) ??
+    (isGranted ? markFromBasis(restart.view, { ...guard.token, version: grant.version }) : null)
   if (clean === null || logsRead(step.state, clean).length > 0) return
   const { node } = config.election
   if (marked(clean).includes(node) && isWhole(recovery.origin, clean)) takeOver(step, node, bindingContents(step.state))

@@ -63,7 +63,10 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
 }
 
 /** RG13: the mark of a recovering grant, from the view on which its claim was based; null for any other view. It does not say which logs seemed short. */
-export function markFromBasis(view: KeptView | null | undefined, grant: Token & Pick<Grant, 'version'>): LastClean | null {
+export function markFromBasis(
+  view: KeptView | null | undefined,
+  grant: Token & Pick<Grant, 'version'>,
+): LastClean | null {
   if (view?.version !== grant.version - 1 || !sameToken(nextToken(view), grant)) return null
   const { generation, epoch, syncSet, lastClean } = view
   return lastClean ?? { token: { generation, epoch }, syncSet }

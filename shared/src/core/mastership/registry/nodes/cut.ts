@@ -53,7 +53,8 @@ export function successorsOf(
   const others = able(electableStandbys, [...members.keys()])
   // A map also visits what is added while it is walked.
   for (const [node, first] of firstOf) {
-    for (const other of others) if (!firstOf.has(other) && areLinked(linksOf(node), linksOf(other))) firstOf.set(other, first)
+    for (const other of others)
+      if (!firstOf.has(other) && areLinked(linksOf(node), linksOf(other))) firstOf.set(other, first)
   }
   return firstOf
 }
