@@ -89,7 +89,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'removal-after-promise',
     'a master takes a sync set that arrives after its promise',
     move('nothing', 'empty', 'lateRemoval'),
-    off('node/machine.ts', 'breaksPromise(step.state, input.view)'),
+    off('node/machine.ts', 'isPromisedAway(step.state.election, input.view)'),
   ),
   defect('promise-not-stored', 'a promise ends with the process', move('nothing', 'empty', 'crashAtPromise'), [
     MEMORY,

@@ -52,7 +52,8 @@ function hasNewMembers({ election: before }: NodeState, { election }: NodeState)
 }
 
 /** The election acts at once on these parts of the log status. It gets the others, which change with every entry, before its next input. */
-function hasUrgentStatus(before: NodeState, { election, log, mastership }: NodeState): boolean {
+function hasUrgentStatus(before: NodeState, { election, log, mastership, restart }: NodeState): boolean {
+  if (restart.promised !== before.restart.promised) return true
   return election.log.restarted !== undefined || log.resync !== before.log.resync || mastership !== before.mastership
 }
 

@@ -3,6 +3,7 @@
  * what it returns in the order of base/step.ts.
  */
 
+import { isPromisedAway } from '../mastership/election/known.ts'
 import { assert, unreachable } from '../../base/assert.ts'
 import { type ClusterId, compareTokens } from '../../base/ids.ts'
 import { reject, stepOf } from '../../base/step.ts'
@@ -57,7 +58,7 @@ import { runRestart } from './restart/machine.ts'
 import { promiseAndShow } from './restart/registry-memory.ts'
 import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
-import { breaksPromise, isLeading, type NodeState } from './state.ts'
+import { isLeading, type NodeState } from './state.ts'
 
 export function nodeStep(state: NodeState, input: NodeInput, context: NodeContext): NodeStep {
   const step = beginStep(state, context)
@@ -132,17 +133,17 @@ function handle(step: CurrentStep, input: NodeInput): void {
       promiseAndShow(step, input.offer)
       return
     case 'view':
-      if (breaksPromise(step.state, input.view)) return
+      if (isPromisedAway(step.state.election, input.view)) return
       keepReshape(step, input.reshape)
       runElection(step, { kind: 'view', view: input.view })
       showRegistry(step, input.view)
       heardRegistry(step, input.view, input.syncSet)
       return
     case 'syncSet':
-      if (!breaksPromise(step.state, input.syncSet.recorded)) learnSyncSet(step, input.from, input.syncSet)
+      if (!isPromisedAway(step.state.election, input.syncSet.recorded)) learnSyncSet(step, input.from, input.syncSet)
       return
     case 'claimReply':
-      if (breaksPromise(step.state, input.outcome.state)) return
+      if (isPromisedAway(step.state.election, input.outcome.state)) return
       keepReshape(step, input.reshape)
       runElection(step, { kind: 'claimReply', request: input.request, outcome: input.outcome })
       if (input.outcome.state !== null) showRegistry(step, input.outcome.state)

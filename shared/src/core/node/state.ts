@@ -1,6 +1,6 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
-import type { ClusterId, Generation, Height, NodeId } from '../../base/ids.ts'
+import type { ClusterId, Height, NodeId } from '../../base/ids.ts'
 import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
 import type { ChainState } from '../chain/chain.ts'
 import type { ConsensusTimeouts } from '../chain/consensus/timeouts.ts'
@@ -85,9 +85,4 @@ export function lacksBlocks(state: NodeState): boolean {
   if (log.catchUp === null) return false
   const said = election.own === null ? undefined : election.peers.get(election.own.node)?.heartbeat
   return log.catchUp.base !== null || tipHeight(state) < (said?.height ?? Infinity)
-}
-
-/** RG13: a decision of an earlier generation that arrives after the promise was not shown, so it must have no effect. */
-export function breaksPromise({ restart }: NodeState, decided: { readonly generation: Generation } | null): boolean {
-  return decided !== null && decided.generation < (restart.promised?.offer.generation ?? 0)
 }

@@ -81,7 +81,7 @@ export function isAsked({ asked }: ElectionState, nonce: string): boolean {
   return asked !== null && (nonce === asked.nonce || nonce === asked.nonce + RECOVER_MARK)
 }
 
-/** RG13: this node has promised a later generation, so it claims nothing in this one, and leads under no further grant of it. */
-export function isPromisedAway({ log }: ElectionState, { generation }: Token): boolean {
-  return generation < (log.promised ?? 0)
+/** RG13: this node has promised a later generation. It claims nothing in this one, and a decision that arrives now was not shown, so it has no effect. */
+export function isPromisedAway({ log }: ElectionState, decided: Pick<Token, 'generation'> | null): boolean {
+  return decided !== null && decided.generation < (log.promised ?? 0)
 }

@@ -1,5 +1,6 @@
 /** Runs the guard: writes entries, and releases acts when their entries are held. */
 
+import { isPromisedAway } from '../../mastership/election/known.ts'
 import { unreachable } from '../../../base/assert.ts'
 import { type LogIndex, type Ms, type NodeId, sameToken } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
@@ -13,7 +14,7 @@ import { type CurrentStep, setLog } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { recoveryHolds, releaseSender } from '../recovery/recovery.ts'
 import type { NodeState } from '../state.ts'
-import { breaksPromise, isLeading } from '../state.ts'
+import { isLeading } from '../state.ts'
 import { noteRemovals } from './back-off.ts'
 import { catchUpToBase, endCatchUp } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
@@ -68,7 +69,7 @@ function route(step: CurrentStep, send: GuardSend): void {
       if (send.message.t !== 'attach' || step.state.restart.phase.kind !== 'asking') step.send.push(send)
       return
     case 'reshape':
-      if (!breaksPromise(step.state, send.token)) step.send.push(send)
+      if (!isPromisedAway(step.state.election, send.token)) step.send.push(send)
       return
     case 'released':
       releaseUpTo(step, send.upTo)
