@@ -22,8 +22,8 @@ export function restoreAndJudge(stage: Stage, seed: number, plot: Plot, broke: (
     play.run(300)
     if (plot.scene !== undefined) SCENES[plot.scene].play(play)
     for (const move of plot.moves) if (play.hosts.length === stage.world.nodesOf(CLUSTER).length) makeMove(play, move)
-    if (plot.scene === undefined && play.hosts.length > 1) HISTORIES.failover(play)
-    else if (plot.scene === undefined) play.demandVote('the last node votes')
+    if (plot.scene === undefined && play.hosts.length > play.nodesNeeded) HISTORIES.failover(play)
+    else if (plot.scene === undefined) play.demandVote('the last nodes vote')
     return null
   } catch (error) {
     if (!(error instanceof Ended)) throw error

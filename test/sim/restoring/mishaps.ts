@@ -28,7 +28,9 @@ export const HISTORIES = {
     play.demandVote('a recovery ends by all logs')
   },
   fallback(play) {
+    const { master } = play
     recovering(play)
+    if (play.nodesNeeded > 1) play.start(play.hosts.filter((host) => host !== master))
     play.demandVote('a recovery ends without the old master')
     play.start()
   },
@@ -144,6 +146,21 @@ export const MISHAPS = {
     play.kill([host])
     play.run(150)
     world.wipe(host.node)
+  },
+  /** A disk goes back to before its promise. As above, no replaced control plane runs. */
+  rollback(play, to) {
+    const { world, random } = play
+    const host = random.pick(play.hosts)
+    const copy = host.disk.copy()
+    play.start()
+    play.stopAllBut(to)
+    play.point(to)
+    play.awaitPromise([host])
+    play.run(random.pick([0, 20, 500]))
+    if (!world.watch.assumption.allowsLossOf(host)) return
+    play.kill([host])
+    play.run(150)
+    host.putBack(copy)
   },
   lostNode(play, to) {
     const { world, random, registry } = play

@@ -50,6 +50,11 @@ export class Play {
     return others.find(({ node }) => this.registry.syncSet.includes(node)) ?? others[0]!
   }
 
+  /** RG5: to vote. */
+  get nodesNeeded(): number {
+    return this.registry.policy.durability === 'required' ? 2 : 1
+  }
+
   /** False if `done` has not come true in time. */
   run(ms: number, done = () => false): boolean {
     for (let left = ms; left > 0 && !done() && !this.#broke(); left -= LOOK_MS) this.world.run(Math.min(left, LOOK_MS))

@@ -28,6 +28,7 @@ export function sceneSpec(scene: keyof typeof SCENES): Partial<RunSpec> {
     clusters,
     nodes,
     syncReplicas: 1,
+    durability: 'preferred',
     commitMs: 2,
     jitterMs: 1,
     recoverAfterMs: 30_000,
@@ -45,13 +46,15 @@ export function drawRestoringSpec(seed: number): RunSpec {
     return { after: nameIn(HISTORIES), to, mishap: nameIn(MISHAPS) }
   })
   const clusters = random.chance(0.85) ? 1 : random.pick([2, 2, 4])
+  const plot = { moves, hasOldNode: random.chance(0.1) }
+  const nodes = clusters === 4 ? 2 : random.pick([2, 3, 3])
   return {
     seed,
-    plot: { moves, hasOldNode: random.chance(0.1) },
+    plot,
     clusters,
-    nodes: clusters === 4 ? 2 : random.pick([2, 3, 3]),
+    nodes,
     syncReplicas: random.pick([1, 1, 1, 2]),
-    durability: 'preferred',
+    durability: nodes === 3 && random.chance(0.2) ? 'required' : 'preferred',
     commitMs: random.pick([0, 2, 15]),
     jitterMs: random.pick([0, 10, 100]),
     clockPpm: 0,

@@ -3,12 +3,12 @@
  * what it returns in the order of base/step.ts.
  */
 
-import { isPromisedAway } from '../mastership/election/known.ts'
 import { assert, unreachable } from '../../base/assert.ts'
 import { type ClusterId, compareTokens } from '../../base/ids.ts'
 import { reject, stepOf } from '../../base/step.ts'
 import type { RegistryView } from '../../formats/registry-view.ts'
 import type { TimeoutKind } from '../chain/consensus/timeouts.ts'
+import { isPromisedAway } from '../mastership/election/known.ts'
 import { afterStep } from './after-step.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
 import { hasLateVotes } from './delivery/faults.ts'

@@ -1,12 +1,12 @@
 /** Runs the guard: writes entries, and releases acts when their entries are held. */
 
-import { isPromisedAway } from '../../mastership/election/known.ts'
 import { unreachable } from '../../../base/assert.ts'
 import { type LogIndex, type Ms, type NodeId, sameToken } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
 import { decodeContent, encodeContent } from '../../../formats/log/content-codec.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
 import { readUntil } from '../../mastership/election/detection.ts'
+import { isPromisedAway } from '../../mastership/election/known.ts'
 import { guardStep } from '../../mastership/guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../mastership/guard/machine-types.ts'
 import type { GuardState } from '../../mastership/guard/state.ts'
