@@ -1,6 +1,8 @@
 /*
  * A PKCS#11 library that passes calls to SoftHSM, and notes logins and logouts in FOLDER/calls. Other files there hold a number:
  *   result   the result of each login and signature
+ *   refusal  the result of a login that SoftHSM refuses
+ *   once     the result of the next signature
  *   longest  the longest text that it signs
  *   flags    the flags of the token. Without CKF_LOGIN_REQUIRED, a session needs no login.
  */
@@ -32,14 +34,16 @@ static long open_session(long slot, long flags, void *data, void *notify, long *
   return real[OPEN](slot, flags, data, notify, session) ?: number(FOLDER "/flags", 4) & 4 ? 0 : real[LOGIN](*session, 1L, PIN, strlen(PIN));
 }
 static long login(long session, long user, char *pin, long size) {
-  return note("login "), number(FOLDER "/result", 0) ?: real[LOGIN](session, user, pin, size);
+  long result = (note("login "), number(FOLDER "/result", 0) ?: real[LOGIN](session, user, pin, size));
+  return result ? number(FOLDER "/refusal", result) : 0;
 }
 static long logout(long session) { return note("logout "), real[LOGOUT](session); }
 static long finalize(long reserved) { return note("finalize "), real[FINALIZE](reserved); }
 /* A failed signature must leave no operation open, so SoftHSM begins it only in `sign`. */
 static long sign_init(long session, void *mechanism, long object) { return key = object, 0; }
 static long sign(long session, void *text, long size, void *out, long *length) {
-  long eddsa[3] = {0x1057};
+  long eddsa[3] = {0x1057}, once = number(FOLDER "/once", 0);
+  if (once) return remove(FOLDER "/once"), once;
   if (size > number(FOLDER "/longest", size)) return 0x21;
   return number(FOLDER "/result", 0) ?: real[SIGN_INIT](session, eddsa, key) ?: real[SIGN](session, text, size, out, length);
 }

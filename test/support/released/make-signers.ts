@@ -51,7 +51,7 @@ export async function keepSigners(out: string, without: RegExp): Promise<FaultAn
 
     await baton(...init, '--hsm', keyUri('hsm.pin'), '--out', join(folder, 'hsm'))
     writeFileSync(at('hsm', 'n1/hsm.pin'), `${WRONG_PIN}\n`)
-    new WrongPins(at('hsm', 'n1/data'), 'validator').set(WRONG_PIN, true)
+    new WrongPins(at('hsm', 'n1/data'), 'validator').add(WRONG_PIN)
     keep('hsm', 'n1')
     return { publicKey: JSON.parse(key).pub_key.value }
   } finally {

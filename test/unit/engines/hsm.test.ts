@@ -1,9 +1,10 @@
 /** SG14: the key in an HSM, with SoftHSM. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { checkHsm } from '../../../node-runtime/src/daemon/engines/cometbft/check-setup.ts'
 import { standInKey, validatorKeyOf } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { HsmKey } from '../../../node-runtime/src/daemon/engines/hsm/hsm-key.ts'
 import { formatKeyUri, type HsmObject, parseKeyUri } from '../../../node-runtime/src/daemon/engines/hsm/key-uri.ts'
@@ -12,7 +13,7 @@ import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const KEY = standInKey()
 const VALIDATOR = validatorKeyOf(KEY, 'the key')
-const CKR = { FUNCTION_FAILED: 6, DEVICE_ERROR: 0x30, PIN_INCORRECT: 0xa0, SESSION_COUNT: 0xb1 }
+const CKR = { FUNCTION_FAILED: 6, DEVICE_ERROR: 0x30, PIN_INCORRECT: 0xa0 }
 const TEXT = Buffer.from('a vote')
 let folder: string
 
@@ -20,7 +21,7 @@ beforeEach(() => {
   folder = temporaryFolder()
   vi.stubEnv('SOFTHSM2_CONF', softHsm(folder, KEY))
   writeFileSync(join(folder, 'pin'), `${PIN}\r\n`)
-  return () => vi.unstubAllEnvs()
+  return () => vi.unstubAllEnvs().restoreAllMocks()
 })
 
 async function tested(more: Partial<HsmObject> = {}, validator = VALIDATOR): Promise<HsmKey> {
@@ -35,6 +36,25 @@ async function tested(more: Partial<HsmObject> = {}, validator = VALIDATOR): Pro
 const set = (file: string, value: number | string) => writeFileSync(join(folder, file), String(value))
 const calls = () => readFileSync(join(folder, 'calls'), 'utf8')
 const logins = () => calls().split('login').length - 1
+
+/** Tests the token so many times, with this pause before each test. */
+async function testEvery(key: HsmKey, pauseMs: number, times: number): Promise<void> {
+  for (let count = 0; count < times; count++) {
+    vi.spyOn(performance, 'now').mockReturnValue(performance.now() + pauseMs)
+    await key.test()
+  }
+}
+
+/** Changes the PIN in the token, and ends the session of the key. */
+async function changePin(key: HsmKey): Promise<void> {
+  execFileSync(
+    'pkcs11-tool',
+    ['--module', MODULE, '--token-label', 'validator', '--change-pin', '--pin', PIN, '--new-pin', '161803'],
+    { stdio: 'pipe' },
+  )
+  process.kill(childPid(), 'SIGKILL')
+  await key.test()
+}
 
 /** The process that the last key has started. */
 function childPid(): number {
@@ -108,31 +128,75 @@ test('[SG14] a token is slow after three slow signatures in a row, and still sig
   expect([problems[0], problems[2]]).toEqual([null, 'the HSM token validator takes more than 250 ms for a signature'])
 })
 
-test('[SG14] no outage bans a PIN that has worked, also across a restart, and the pauses grow up to 9 s', async () => {
-  const module = shimIn(folder)
-  await tested({ module })
+test.each(['DEVICE_ERROR', 'FUNCTION_FAILED'] as const)(
+  '[SG14] a long outage with CKR_%s ends at the next test, also for a new PIN and across a restart',
+  async (name) => {
+    const module = shimIn(folder)
+    const pauses = []
+    // The token reports an earlier mistake of somebody else.
+    for (const flags of [4, 0x10004]) {
+      set('flags', flags)
+      set('result', CKR[name])
+      await tested({ module })
+      const key = await tested({ module })
+      for (let count = 0; count < 3; count++) pauses.push(await testEvery(key, 3_600_000, 1).then(() => key.pauseMs))
+      expect(key.problem).toContain('the HSM token validator fails')
+      set('result', 0)
+      await key.test()
+      expect([key.problem, key.pauseMs]).toEqual([null, 3_000])
+    }
+    expect(pauses.slice(0, 3)).toEqual([3_000, 6_000, 9_000])
+  },
+)
+
+test('[SG14] an outage that meets only the first login with a PIN ends at the next test', async () => {
   set('result', CKR.FUNCTION_FAILED)
-  const key = await tested({ module })
-  for (const pauseMs of [3_000, 6_000, 9_000]) {
-    await key.test()
-    expect([key.problem, key.pauseMs]).toEqual([
-      'the HSM token validator fails in C_Login with CKR_FUNCTION_FAILED',
-      pauseMs,
-    ])
-  }
+  const key = await tested({ module: shimIn(folder) })
   set('result', 0)
   await key.test()
-  expect([key.problem, key.pauseMs]).toEqual([null, 3_000])
+  expect([key.problem, logins()]).toEqual([null, 2])
 })
 
-test('[SG14] a new PIN outlasts errors of the device and of its sessions, and is not tried again after an unclear answer', async () => {
+test('[SG14] a token that answers a changed PIN with a general error, and reports its count, gets that PIN once', async () => {
   const module = shimIn(folder)
-  for (const name of ['DEVICE_ERROR', 'SESSION_COUNT', 'FUNCTION_FAILED'] as const) {
-    set('result', CKR[name])
-    expect((await tested({ module })).problem).toContain(`fails in C_Login with CKR_${name}`)
-  }
-  set('result', 0)
-  expect([(await tested({ module })).problem, logins()]).toEqual([expect.stringContaining('tries a PIN once'), 3])
+  const key = await tested({ module })
+  set('refusal', CKR.FUNCTION_FAILED)
+  await changePin(key)
+  await testEvery(key, 3_600_000, 3)
+  expect([(await tested({ module })).problem, logins()]).toEqual([
+    expect.stringContaining('has counted a wrong PIN'),
+    2,
+  ])
+  set('pin', '161803')
+  await key.test()
+  expect(key.problem).toBeNull()
+})
+
+test('[SG14] a token that reports no count gets three unclear logins, whatever restarts, and no file tells of the PIN', async () => {
+  const module = shimIn(folder)
+  set('flags', 4)
+  const key = await tested({ module })
+  set('refusal', CKR.FUNCTION_FAILED)
+  await changePin(key)
+  const counts = []
+  for (const pauseMs of [0, 0, 15_001, 15_001, 300_000, 3_600_000])
+    counts.push(await testEvery(key, pauseMs, 1).then(logins))
+  expect(counts).toEqual([2, 2, 3, 3, 4, 4])
+  const again = await tested({ module })
+  expect([again.problem, logins()]).toEqual([expect.stringContaining('no clear answer to 3 of at most 3 logins'), 4])
+  const data = join(folder, 'data')
+  expect(readdirSync(data).map((name) => readFileSync(join(data, name), 'utf8'))).toEqual(['?\n?\n?\n'])
+  set('pin', '161803')
+  rmSync(join(data, 'wrong-pins'))
+  await again.test()
+  expect(again.problem).toBeNull()
+})
+
+test('[SG14] time alone brings no second login with a PIN that has never worked', async () => {
+  for (const [file, value] of Object.entries({ flags: 4, refusal: CKR.FUNCTION_FAILED, pin: '314158' }))
+    set(file, value)
+  await testEvery(await tested({ module: shimIn(folder) }), 3_600_000, 3)
+  expect(logins()).toBe(1)
 })
 
 test('[SG14] a PIN that has worked is tried once when the token refuses it, and never as the last try', async () => {
@@ -153,6 +217,22 @@ test('[SG14] a token that signs only short texts counts as working, and its limi
   set('longest', 2_048)
   expect(await key.sign([TEXT, Buffer.alloc(2_049)])).toMatch(/no vote extension of 2049 bytes.*CKR_DATA_LEN_RANGE/)
   expect([key.problem, await key.longestText(), logins()]).toEqual([null, 2_048, 1])
+})
+
+test('[SG14] `config check` warns of a token that signs no long extension', async () => {
+  const hsm = parseKeyUri(keyUri(join(folder, 'pin'), shimIn(folder))) as HsmObject
+  set('longest', 2_048)
+  expect(await checkHsm({ hsm, publicKey: VALIDATOR.publicKey }, join(folder, 'data'))).toContainEqual(
+    expect.stringContaining('signs at most 2048 bytes'),
+  )
+})
+
+test('[SG14] neither a short nor a lasting outage is taken for a limit of length', async () => {
+  const key = await tested({ module: shimIn(folder) })
+  set('once', CKR.DEVICE_ERROR)
+  expect([await key.longestText(), key.problem]).toEqual([null, null])
+  set('result', CKR.DEVICE_ERROR)
+  expect([await key.longestText(), key.problem]).toEqual([null, expect.stringContaining('CKR_DEVICE_ERROR')])
 })
 
 test.each(['consensus', 'missing'])(

@@ -54,7 +54,7 @@ export async function checkHost(config: ValidatorNode): Promise<readonly string[
     riskySettings(homeAt(engine.home)),
     engine.remote === null ? outOfReach(dirname(file), used) : [],
     lacksShare(config) ? `this node cannot sign, because ${missingShare(config.dataFolder)}` : [],
-    await checkHsm(config),
+    await checkHsm(engine, config.dataFolder),
     (needsConfinement(config) ? await testConfinement(config) : null) ?? [],
   ].flat()
 }
@@ -70,13 +70,17 @@ function lacksShare({ engine, dataFolder }: ValidatorNode): boolean {
  * @returns a warning if the PIN is not there, or the token is slow
  * @throws BatonError CONFIG_INVALID
  */
-async function checkHsm({ engine: { hsm, publicKey }, dataFolder }: ValidatorNode): Promise<readonly string[]> {
+export async function checkHsm(
+  { hsm, publicKey }: Pick<CometbftConfig, 'hsm' | 'publicKey'>,
+  dataFolder: string,
+): Promise<readonly string[]> {
   if (hsm === undefined) return []
   if (!existsSync(hsm.pinFile)) return [`the HSM token ${hsm.token} is not tested, because there is no ${hsm.pinFile}`]
   const key = new HsmKey(hsm, validatorOf(publicKey!), dataFolder)
   for (let count = 0; count < SLOW.inRow && (count === 0 || key.problem === null); count++) await key.test()
-  const { problem, slowness } = key
-  const longest = problem === null ? await key.longestText() : null
+  const { slowness } = key
+  const longest = await key.longestText()
+  const { problem } = key
   await key.stop()
   // Any block can turn extensions on.
   const tooShort =

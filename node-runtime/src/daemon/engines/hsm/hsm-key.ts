@@ -20,6 +20,11 @@ const TEST_TEXT = Buffer.from('\0Baton tests this key')
 
 /** Between tests, so that a standby knows before it is needed. Each failed login may hold a session of the token for a while. */
 const PAUSES = { firstMs: 3_000, mostMs: 9_000 }
+/**
+ * A general error or silence after a PIN may be an outage, or a wrong PIN that the token has counted. So only so many logins in a row may end that way,
+ * and these are the pauses between them, unless the token is seen to return.
+ */
+const UNCLEAR = { most: 3, pausesMs: [15_000, 300_000] }
 /** The longest vote extension of CometBFT, with what is signed around it. */
 const TEXT_BYTES_MAX = 2 ** 20 + 128
 /** Every longer text is an extension. */
@@ -39,6 +44,10 @@ export class HsmKey {
   #failure: string | null = 'has not answered yet'
   #speed = { isSlow: false, contrary: 0 }
   #failures = 0
+  /** The PIN of the last login, and whether the token has accepted it since this process began. */
+  #tried: { readonly pin: string; isAccepted: boolean } | null = null
+  /** When the next login may follow an unclear one, and whether the token has been away since. */
+  #retry = { at: 0, wasAway: false }
   #login: Promise<unknown> | null = null
   #logout: Promise<void> | null = null
   #isStopped = false
@@ -77,15 +86,20 @@ export class HsmKey {
     return signatures.find((one) => typeof one === 'string') ?? this.problem ?? 'the HSM has failed'
   }
 
-  /** The length of the longest text that the token signs; null if it signs any vote extension. Call it after `test`. */
+  /** The length of the longest text that the token signs; null if it signs any vote extension, or if `problem` is set. Call it after `test`. */
   async longestText(): Promise<number | null> {
-    let [signed, refused] = [TEST_TEXT.length, TEXT_BYTES_MAX + 1]
-    for (let bytes = TEXT_BYTES_MAX; refused - signed > 1; bytes = (signed + refused) >> 1) {
-      if (typeof (await this.sign([Buffer.alloc(bytes, TEST_TEXT)])) === 'string') refused = bytes
-      else signed = bytes
+    const signs = async (bytes: number) => {
+      const isSigned = typeof (await this.sign([Buffer.alloc(bytes, TEST_TEXT)])) !== 'string'
       if (this.problem !== null) await this.test()
+      return isSigned
     }
-    return signed === TEXT_BYTES_MAX ? null : signed
+    let [signed, refused] = [TEST_TEXT.length, TEXT_BYTES_MAX + 1]
+    for (let bytes = TEXT_BYTES_MAX; refused - signed > 1 && this.problem === null; bytes = (signed + refused) >> 1) {
+      // One failure may be a short outage.
+      if ((await signs(bytes)) || (await signs(bytes))) signed = bytes
+      else refused = bytes
+    }
+    return signed === TEXT_BYTES_MAX || this.problem !== null ? null : signed
   }
 
   /** Logs in if necessary, and signs a text that is no vote. `problem` then has the result. */
@@ -98,7 +112,7 @@ export class HsmKey {
     return this.#test
   }
 
-  /** Lets a login end first, because its PIN would otherwise stay noted as wrong. */
+  /** Lets a login end first, because it would otherwise count as unclear. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#login
@@ -120,11 +134,16 @@ export class HsmKey {
     const { pinFile, ...object } = this.#object
     const refused = `has not accepted the PIN in ${pinFile}. Baton tries a PIN once: correct the file, or delete ${this.#wrongPins.path} to try it again`
     let pin: string
-    let isNew: boolean
+    let unclear: number
     try {
       pin = readText(pinFile).replace(/\r?\n$/, '')
-      isNew = !this.#wrongPins.wasAccepted(pin)
-      if (this.#wrongPins.has(pin)) return this.#fail(refused)
+      if (this.#tried !== null && this.#tried.pin !== pin) {
+        this.#tried = null
+        this.#wrongPins.setUnclear(0)
+      }
+      const known = this.#wrongPins.read(pin)
+      if (known.isWrong) return this.#fail(refused)
+      unclear = known.unclear
     } catch (error) {
       return this.#fail(
         `needs a PIN, and ${(error as NodeJS.ErrnoException).path ?? pinFile} cannot be read: ${reasonOf(error)}`,
@@ -141,20 +160,44 @@ export class HsmKey {
       return this.#fail(`needs a process of its own, which does not start: ${reasonOf(error)}`)
     }
     this.#child.on('error', () => undefined)
-    const opened = await this.#ask(object, LIMIT_MS.login)
+    const opened = await this.#ask({ ...object, probes: unclear > 0 }, LIMIT_MS.login)
+    if ('why' in opened || opened.isAway) this.#retry.wasAway = true
     if ('why' in opened) return this.#fail(opened.why)
     if (this.#isStopped) return
     if (pin === '' && opened.needsPin) return this.#fail(`needs a PIN, and ${pinFile} is empty`)
-    // Note a new PIN first: the token may count it as wrong without an answer, or this process may end meanwhile.
-    if (isNew) this.#wrongPins.set(pin, true)
+    const heldBack = this.#whyNoLogin(unclear, opened)
+    if (heldBack !== null) return this.#fail(heldBack)
+    this.#tried ??= { pin, isAccepted: false }
+    // Note the login first, because this process may end before the answer.
+    this.#wrongPins.setUnclear(unclear + 1)
     const login = this.#ask(pin, LIMIT_MS.login)
     this.#login = login
     const answer = await login
-    const isCounted = 'why' in answer && (answer.pin === 'wrong' || (answer.pin !== 'not-counted' && isNew))
-    if (isNew !== isCounted) this.#wrongPins.set(pin, isCounted)
-    if ('why' in answer) return this.#fail(isCounted ? `${refused} (it ${answer.why})` : answer.why)
-    this.#wrongPins.accept(pin, isNew)
-    this.#isLoggedIn = true
+    if (!('why' in answer)) {
+      this.#wrongPins.setUnclear(0)
+      this.#tried.isAccepted = true
+      this.#isLoggedIn = true
+      return
+    }
+    if (answer.pin === 'wrong') this.#wrongPins.add(pin)
+    const pauseMs = (this.#tried.isAccepted && UNCLEAR.pausesMs[unclear]) || Number.POSITIVE_INFINITY
+    if (answer.pin === 'unknown') this.#retry = { at: performance.now() + pauseMs, wasAway: answer.isAway === true }
+    else this.#wrongPins.setUnclear(unclear)
+    this.#fail(answer.pin === 'wrong' ? `${refused} (it ${answer.why})` : answer.why)
+  }
+
+  /** Why the token gets no PIN now, after so many unclear logins; null if it gets one. */
+  #whyNoLogin(unclear: number, { isAway, hasCounted }: Extract<HsmAnswer, { signature: unknown }>): string | null {
+    const isDue = !hasCounted && performance.now() >= this.#retry.at
+    // A token that seems away may just answer everything alike. It gets a PIN, but the last login waits for its return.
+    const mayTry = isAway ? isDue && unclear + 1 < UNCLEAR.most : isDue || this.#retry.wasAway
+    if (unclear === 0 || (mayTry && unclear < UNCLEAR.most)) return null
+    if (isAway && unclear < UNCLEAR.most)
+      return 'fails also in requests that need no PIN. Baton logs in when it works again'
+    const what = hasCounted
+      ? 'has counted a wrong PIN'
+      : `has given no clear answer to ${unclear} of at most ${UNCLEAR.most} logins`
+    return `${what}, and more could lock it. Check the PIN in ${this.#object.pinFile}, then delete ${this.#wrongPins.path} to log in now`
   }
 
   /** Null: the token has failed. A string: it works, but refuses so long a text, which no failover cures. */

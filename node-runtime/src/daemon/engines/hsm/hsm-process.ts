@@ -3,12 +3,17 @@ import { loadKoffi, NO_KOFFI } from '../../../platform/program/koffi.ts'
 import type { HsmObject } from './key-uri.ts'
 import { LoginFailure, openSession, type Session } from './pkcs11.ts'
 
-/** The first request names the key, the second is the PIN, and each later one is a text to sign. */
-export type HsmRequest = Omit<HsmObject, 'pinFile'> | string | Uint8Array
+/** The first request names the key, the second is the PIN, and each later one is a text to sign. `probes`: find out whether the token is away. */
+export type HsmRequest = (Omit<HsmObject, 'pinFile'> & { readonly probes: boolean }) | string | Uint8Array
 /** `pin`: whether the token has counted a wrong PIN, if the request was one. */
 export type HsmAnswer =
-  | { readonly signature: Uint8Array; readonly needsPin?: boolean }
-  | { readonly why: string; readonly pin: LoginFailure['pin'] | 'not-counted' }
+  | {
+      readonly signature: Uint8Array
+      readonly needsPin?: boolean
+      readonly hasCounted?: boolean
+      readonly isAway?: boolean
+    }
+  | { readonly why: string; readonly pin: LoginFailure['pin'] | 'not-counted'; readonly isAway?: boolean }
 
 const [PR_SET_PDEATHSIG, SIGKILL] = [1, 9]
 
@@ -29,10 +34,11 @@ function answerTo(request: HsmRequest): HsmAnswer {
     if (request instanceof Uint8Array) return { signature: session.sign(request) }
     if (typeof request === 'string') session.logIn(request)
     else session = openSession(koffi, request)
-    return { signature: new Uint8Array(0), needsPin: session.needsPin }
+    const isAway = typeof request !== 'string' && request.probes && session.isAway()
+    return { signature: new Uint8Array(0), needsPin: session.needsPin, hasCounted: session.hasCounted, isAway }
   } catch (error) {
     const pin = error instanceof LoginFailure ? error.pin : 'not-counted'
-    return { why: (error as Error).message, pin }
+    return { why: (error as Error).message, pin, isAway: pin === 'unknown' && session.isAway() }
   }
 }
 process.on('message', (request: HsmRequest) => process.send!(answerTo(request)))

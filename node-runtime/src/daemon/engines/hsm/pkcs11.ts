@@ -4,6 +4,10 @@ import type { HsmObject } from './key-uri.ts'
 
 export interface Session {
   readonly needsPin: boolean
+  /** The token reports a wrong PIN since its last login. Not every token does. */
+  readonly hasCounted: boolean
+  /** Whether requests that need no PIN fail as in an outage. */
+  isAway(): boolean
   /** Logs in if the token requires it, and finds the key. */
   logIn(pin: string): void
   sign(text: Uint8Array): Uint8Array
@@ -31,15 +35,18 @@ const FUNCTIONS = {
   C_FindObjectsFinal: [28, 'n'],
   C_SignInit: [42, 'npn'],
   C_Sign: [43, 'npnpp'],
+  C_GenerateRandom: [64, 'npn'],
 } as const
 const [CKA_CLASS, CKA_LABEL, CKO_PRIVATE_KEY, CKU_USER, CKM_EDDSA] = [0, 3, 3, 1, 0x1057]
 const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION, CKF_LOGIN_REQUIRED, CKA_ID] = [2, 4, 4, 0x102]
 /** The layout of `CK_TOKEN_INFO`, and its flags about the user's PIN. */
 const TOKEN_INFO = { bytes: 256, token: [0, 32], model: [64, 80], serial: [80, 96], flagsAt: 96 } as const
-const PIN_FLAGS = { finalTry: 0x20000, locked: 0x40000 } as const
+const PIN_FLAGS = { countLow: 0x10000, finalTry: 0x20000, locked: 0x40000 } as const
 const WRONG_PIN = [0xa0, 0xa1, 0xa2]
 /** These results of a login are about the memory, the device or the session, and not about the PIN. */
 const TOKEN_AWAY = [0x02, 0x30, 0x31, 0x32, 0xb0, 0xb1, 0xb3, 0xe0]
+/** The results by which a working token turns down a request before a login: no such function, key or operation, or no user. */
+const TURNED_DOWN = [0x54, 0x60, 0x82, 0x91, 0x101, 0x121]
 const RESULTS: Readonly<Record<number, string>> = {
   5: 'CKR_GENERAL_ERROR',
   6: 'CKR_FUNCTION_FAILED',
@@ -69,7 +76,7 @@ const [SLOTS_MAX, SIGNATURE_BYTES] = [1_024, 64]
  * the words "the HSM token NAME".
  */
 export function openSession(koffi: Koffi, object: Omit<HsmObject, 'pinFile'>): Session {
-  const call = functionsOf(koffi, object.module)
+  const { call, resultOf } = functionsOf(koffi, object.module)
   // `CK_C_INITIALIZE_ARGS` without callbacks.
   call('C_Initialize', words(0, 0, 0, 0, CKF_OS_LOCKING_OK, 0))
   const [slots, count] = [Buffer.alloc(SLOTS_MAX * WORD), words(SLOTS_MAX)]
@@ -100,12 +107,15 @@ export function openSession(koffi: Koffi, object: Omit<HsmObject, 'pinFile'>): S
   const [keys, found] = [words(0, 0), words(0)]
   return {
     needsPin: (flags & CKF_LOGIN_REQUIRED) !== 0,
+    hasCounted: (flags & PIN_FLAGS.countLow) !== 0,
+    isAway: () =>
+      [
+        resultOf('C_GenerateRandom', session, words(0), WORD),
+        resultOf('C_Sign', session, words(0), WORD, Buffer.alloc(SIGNATURE_BYTES), words(SIGNATURE_BYTES)),
+      ].some((result) => result !== 0 && !TURNED_DOWN.includes(result)),
     close() {
-      for (const name of ['C_Logout', 'C_CloseSession', 'C_Finalize'] as const) {
-        try {
-          call(name, name === 'C_Finalize' ? null : session)
-        } catch {}
-      }
+      for (const name of ['C_Logout', 'C_CloseSession', 'C_Finalize'] as const)
+        resultOf(name, name === 'C_Finalize' ? null : session)
     },
     logIn(pin) {
       if (flags & CKF_LOGIN_REQUIRED) call('C_Login', session, CKU_USER, Buffer.from(pin), Buffer.byteLength(pin))
@@ -148,14 +158,16 @@ function functionsOf(koffi: Koffi, module: string) {
       return [name, koffi.decode(pointer, koffi.proto('unsigned long', types))]
     }),
   )
-  return (name: keyof typeof FUNCTIONS, ...values: unknown[]): void => {
-    const result = Number(functions.get(name)(...values))
+  const resultOf = (name: keyof typeof FUNCTIONS, ...values: unknown[]) => Number(functions.get(name)(...values))
+  const call = (name: keyof typeof FUNCTIONS, ...values: unknown[]): void => {
+    const result = resultOf(name, ...values)
     if (result === 0) return
     const why = `fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`
     if (name !== 'C_Login' || TOKEN_AWAY.includes(result)) throw new Error(why)
     const pin = WRONG_PIN.includes(result) ? 'wrong' : 'unknown'
     throw Object.assign(new LoginFailure(why), { pin })
   }
+  return { call, resultOf }
 }
 
 function words(...values: readonly (number | bigint)[]): Buffer {

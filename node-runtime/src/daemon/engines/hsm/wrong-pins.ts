@@ -1,4 +1,4 @@
-/** SG14: remembers the PINs that a token has been given and has not accepted, also through a restart, so that none is tried again; and the last one that it has accepted. */
+/** SG14: remembers the PINs that a token has refused, and how many logins have had no clear answer, also through a restart. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -9,16 +9,15 @@ import { giveToOwnerOfFolder } from '../cometbft/file-owner.ts'
 
 /** So few that the file does not reveal a mistyped PIN, which may be close to the right one. */
 const HASH_CHARACTERS = 4
-/** Fewer still of the right PIN. */
-const ACCEPTED_CHARACTERS = 2
+/** The line for a login without a clear answer. It says nothing of the PIN, which may be the right one. */
+const UNCLEAR = '?\n'
 
 export class WrongPins {
   readonly path: string
   readonly #dataFolder: string
   readonly #token: string
-  /** The PINs that the file could not take. */
-  readonly #unwritten = new Set<string>()
-  #accepted: string | null = null
+  /** What the file should have, and could not take. */
+  #unwritten: string | null = null
 
   constructor(dataFolder: string, token: string) {
     this.path = join(dataFolder, 'wrong-pins')
@@ -27,45 +26,33 @@ export class WrongPins {
   }
 
   /** @throws Error if the file cannot be read */
-  has(pin: string): boolean {
-    return this.#unwritten.has(pin) || this.#text().includes(this.#lineOf(pin))
+  read(pin: string): { readonly isWrong: boolean; readonly unclear: number } {
+    const text = this.#text()
+    return { isWrong: text.includes(this.#lineOf(pin)), unclear: text.split(UNCLEAR).length - 1 }
   }
 
-  /** @throws Error if the file cannot be read */
-  wasAccepted(pin: string): boolean {
-    return this.#accepted === null
-      ? this.#text(this.#acceptedPath()) === this.#lineOf(pin).slice(0, ACCEPTED_CHARACTERS)
-      : this.#accepted === pin
+  add(pin: string): void {
+    this.#change((text) => text + this.#lineOf(pin))
   }
 
-  accept(pin: string, isNew: boolean): void {
-    this.#accepted = pin
-    if (isNew) this.#write(this.#acceptedPath(), () => this.#lineOf(pin).slice(0, ACCEPTED_CHARACTERS))
+  setUnclear(count: number): void {
+    this.#change((text) => text.replaceAll(UNCLEAR, '') + UNCLEAR.repeat(count))
   }
 
-  set(pin: string, isWrong: boolean): void {
-    this.#unwritten.delete(pin)
-    const text = () => this.#text().replaceAll(this.#lineOf(pin), '') + (isWrong ? this.#lineOf(pin) : '')
-    if (!this.#write(this.path, text) && isWrong) this.#unwritten.add(pin)
-  }
-
-  #write(path: string, text: () => string): boolean {
+  #change(change: (text: string) => string): void {
     try {
+      this.#unwritten = change(this.#text())
       if (makeFolder(this.#dataFolder, 0o700)) giveToOwnerOfFolder(this.#dataFolder)
-      replaceFile(path, text(), true)
-      giveToOwnerOfFolder(path)
-      return true
+      replaceFile(this.path, this.#unwritten, true)
+      giveToOwnerOfFolder(this.path)
+      this.#unwritten = null
     } catch {
-      return false
+      // A full disk must not stop a login.
     }
   }
 
-  #acceptedPath(): string {
-    return join(this.#dataFolder, 'accepted-pin')
-  }
-
-  #text(path = this.path): string {
-    return existsSync(path) ? readText(path) : ''
+  #text(): string {
+    return this.#unwritten ?? (existsSync(this.path) ? readText(this.path) : '')
   }
 
   #lineOf(pin: string): string {
