@@ -488,6 +488,18 @@ test('[RG14] a request gets twice the time of the slowest recent answer, and at 
   }
 })
 
+test('[RG14] the wait for a welcome doubles up to 20 s while the control plane takes connections and is late', async () => {
+  const timers = vi.spyOn(globalThis, 'setTimeout')
+  onTestFinished(() => timers.mockRestore())
+  const limits: number[] = []
+  const { link } = startLink(await startAuthority(), 3_000, async () => {
+    const [expire, ms] = timers.mock.calls.findLast(([run]) => String(run).includes('no welcome'))!
+    if (limits.push(ms!) < 4) expire()
+  })
+  await untilTrue('up', () => link.connected)
+  expect(limits).toEqual([5_000, 10_000, 20_000, 20_000])
+})
+
 test('[RG14] a session that was given up with an open claim still brings the grant', async () => {
   const authority = await startAuthority()
   const { link, events } = startLink(authority, 60_000)
