@@ -99,3 +99,30 @@ test.each([
     expect([signed.twice, await chain.evidence('v2', await chain.height('v2'))]).toEqual([[], []])
   },
 )
+
+test('[SG15] a precommit that the successor has refused as standby, and the old master has not sent, is in its block', {
+  timeout: 180_000,
+}, async () => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const hosts = await threeHosts(5_000, 'lan', undefined, async (_, { folder }) => {
+    vi.stubEnv('SIGNER_TRAP', join(folder, 'trap'))
+    vi.stubEnv('NODE_OPTIONS', `--import ${join(import.meta.dirname, '../../support/engines/signer-trap.ts')}`)
+  })
+  const { network, chain } = hosts
+  onTestFinished(() => network.stop())
+  await hosts.ready()
+  await hosts.giveShares()
+  await hosts.votes()
+  const { name } = await network.master('c1')
+  writeFileSync(process.env.SIGNER_TRAP!, 'precommit')
+  await expect.poll(() => existsSync(process.env.SIGNER_TRAP!), { timeout: 30_000 }).toBe(false)
+  // The master is frozen, so its standby refuses until it has taken over.
+  const late = () =>
+    network.files.nodes.flatMap(({ node }) => network.events(node)).filter(({ event }) => event === 'engine-vote-late')
+  const before = late().length
+  await expect.poll(() => late().length, { timeout: 30_000 }).toBeGreaterThan(before)
+  await hosts.lose(name)
+  const height = Math.max(...late().map((event) => Number(event.height)))
+  await chain.reaches('v2', height + 1)
+  expect((await chain.votes('v2', height - 1, height)).map(({ signed }) => signed.includes('c1'))).toEqual([true, true])
+})

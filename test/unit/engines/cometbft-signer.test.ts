@@ -4,6 +4,7 @@ import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { afterAll, expect, test } from 'vitest'
 import {
@@ -17,7 +18,7 @@ import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/comet
 import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
 import { SignerLink } from '../../../node-runtime/src/daemon/engines/cometbft/link/signer-link.ts'
 import { readAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
-import { RecentVotes } from '../../../node-runtime/src/daemon/engines/cometbft/recent-votes.ts'
+import { RecentVotes, unlessLong } from '../../../node-runtime/src/daemon/engines/cometbft/recent-votes.ts'
 import { extensionSignBytes, VOTE } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
 import { cometbftSigner, signWithKey } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
 
@@ -96,13 +97,16 @@ test('[SG1] a vote extension of 1 MiB is signed, and no answer is longer than Co
 })
 
 test.each([2_100, 9_000, 2 ** 20])(
-  '[SG15] a standby has a vote with an extension of %i bytes before its log entry, and its signatures with the next request',
+  '[SG15] a standby has a vote with an extension of %i bytes before its log entry, and its signatures with the next request; an ordinary node gets it only as next master',
   async (bytes) => {
-    const standby = new RecentVotes(() => undefined)
+    const [standby, ordinary] = [new RecentVotes(() => undefined), new RecentVotes(() => undefined)]
     const master = cometbftSigner({
       key,
       signing: signWithKey(key),
-      votes: new RecentVotes((request, answered) => standby.heard(request, answered)),
+      votes: new RecentVotes((request, answered) => {
+        standby.heard(request, answered)
+        ordinary.heard(unlessLong(request), unlessLong(answered))
+      }),
       async ask({ date }, beforeLogWrite) {
         beforeLogWrite!(date)
         expect(standby.at(7)).toHaveLength(1)
@@ -119,6 +123,9 @@ test.each([2_100, 9_000, 2 ** 20])(
     const signed = new Message(standby.at(7)[0]!.signed!)
     expect(signed.bytes(VOTE.extension).length).toBe(bytes)
     expect(key.verify(extensionSignBytes(signed, request.text(2)), signed.bytes(VOTE.extensionSignature))).toBe(true)
+    expect(ordinary.at(7)).toEqual([])
+    for (const _ of [1, 2]) standby.passOn((request, answered) => ordinary.heard(request, answered))
+    expect(ordinary.at(7).map(({ signed }) => sha256(signed!))).toEqual([sha256(standby.at(7)[0]!.signed!)])
   },
 )
 

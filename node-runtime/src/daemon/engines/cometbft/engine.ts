@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { assert } from '@baton/shared/base/assert'
 import type { Log } from '@baton/shared/base/log'
 import type { SignedChain } from '@baton/shared/core/mastership/signer/sign-gate'
+import type { SignDecision } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { ChainReport, EngineCause, NodeEngine, StrandedVotes as Shown } from '@baton/shared/formats/engine-report'
 import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { formatAddress } from '../../../platform/sockets/address.ts'
@@ -61,8 +62,8 @@ export interface CometbftPorts
   readonly others: () => readonly NodeEngine[]
   readonly strandedElsewhere: () => readonly Shown[]
   readonly recentVotes: RecentVotes
-  /** Whether the cluster's log has this very request. */
-  readonly isLogged: (request: SignRequest) => boolean
+  /** What the sign rules would decide now. */
+  readonly ruleFor: (request: SignRequest) => SignDecision['kind']
   /** The last place that the cluster has signed. */
   readonly lastSigned: () => SignPlace | null
   readonly log: Log
@@ -195,11 +196,12 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       evidence,
     })
     this.#standing.start()
-    const { recentVotes, isLogged } = this.#ports
-    const again = cometbftSigner({ key, signing, ask, onAnswered: () => undefined })
-    this.#stranded = new StrandedVotes({
+    const { recentVotes, ruleFor } = this.#ports
+    const unasked = cometbftSigner({ key, signing, ask, votes: recentVotes, onAnswered: () => undefined })
+    const stranded = new StrandedVotes({
       recent: recentVotes,
-      signAgain: async ({ bytes, request }) => (isLogged(request) ? voteIn(await again(bytes), bytes) : null),
+      ruleFor,
+      sign: async (bytes) => voteIn(await unasked(bytes), bytes),
       url: this.#url,
       address: key.address,
       lastSigned: this.#ports.lastSigned,
@@ -208,31 +210,35 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       onHanded: () => this.#standstill.helped(),
       log,
     })
+    this.#stranded = stranded
     const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
     const extensions = new VoteExtensions(this.#url)
     this.#signer = new SignerLink({
       address: this.#address,
-      answer: cometbftSigner({
-        key,
-        signing,
-        reportedKey: () => this.#blockSync.shown(key),
-        ask,
-        votes: recentVotes,
-        hasNoExtensions: (height) => extensions.areOffAt(height),
-        screen: (message) =>
-          this.#isCutOff
-            ? Promise.resolve('the engine is cut off from its chain')
-            : remote && screen({ chain: remote.chain, ...heights }, message),
-        onAnswered: (request, answer, ms, isLogged) => {
-          this.#standstill.asked(request.round, answer.signs ? null : request.height)
-          // A vote that the holders of shares have failed to sign counts as missed.
-          if (isLogged) this.#votes.signed(request)
-          if (answer.signs && request.step === 'prevote' && isSigningCostly())
-            setTimeout(() => extensions.read(request.height), AFTER_PREVOTE_MS).unref()
-          onAnswered(request, answer, ms, isLogged)
-        },
-      }),
+      answer: stranded.inTurnWith(
+        cometbftSigner({
+          key,
+          signing,
+          reportedKey: () => this.#blockSync.shown(key),
+          ask,
+          votes: recentVotes,
+          hasNoExtensions: (height) => extensions.areOffAt(height),
+          screen: (message) =>
+            this.#isCutOff
+              ? Promise.resolve('the engine is cut off from its chain')
+              : remote && screen({ chain: remote.chain, ...heights }, message),
+          onAnswered: (request, answer, ms, isLogged) => {
+            this.#standstill.asked(request.round, answer.signs ? null : request.height)
+            // A vote that the holders of shares have failed to sign counts as missed.
+            if (isLogged) this.#votes.signed(request)
+            if (answer.signs && request.step === 'prevote' && isSigningCostly())
+              setTimeout(() => extensions.read(request.height), AFTER_PREVOTE_MS).unref()
+            onAnswered(request, answer, ms, isLogged)
+          },
+        }),
+      ),
       lost: () => {
+        stranded.forget()
         this.#blockSync.linkLost()
         extensions.forget()
         // Compare with the peers again: the process may have been replaced, also by a supervisor that Baton has
@@ -256,6 +262,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   promote(): void {
     this.#votes.reset()
     this.#isMaster = true
+    if (this.#behind === null) void this.#stranded?.signLate(this.#height)
   }
 
   demote(): void {

@@ -2,6 +2,7 @@
  * Connects the parts that make this node the signer of its CometBFT process: engine, keys and sign gate (SG1 to SG3).
  */
 
+import { requiredOthers } from '@baton/shared/core/mastership/guard/held'
 import { signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
@@ -13,7 +14,7 @@ import { SignRequests } from '../sign-requests.ts'
 import { confiningCommand, needsConfinement, testConfinement, type ValidatorNode } from './confinement.ts'
 import { CometbftEngine } from './engine.ts'
 import type { CometbftConfig } from './kind.ts'
-import { RecentVotes } from './recent-votes.ts'
+import { RecentVotes, unlessLong } from './recent-votes.ts'
 import { StopOrder } from './stop-order.ts'
 import { ValidatorKeys } from './validator-keys.ts'
 
@@ -50,7 +51,18 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
   node.job({ everyMs: ORDER_POLL_MS }, () => signer.deleteFinishedOrders())
   const refusal = new LastingRefusal(node.clock.now)
   const recentVotes = new RecentVotes((request, answered) => {
-    for (const peer of state().election.peers.keys()) node.send(peer, { t: 'voteAsked', request, answered })
+    const { policy, role } = state().guard
+    const standbys = role.kind === 'leading' ? requiredOthers(policy, role) : []
+    const short = { request: unlessLong(request), answered: unlessLong(answered) }
+    for (const peer of state().election.peers.keys())
+      node.send(peer, { t: 'voteAsked', ...(standbys.includes(peer) ? { request, answered } : short) })
+  })
+  let lastMaster: string | undefined
+  node.job({ everyMs: ORDER_POLL_MS }, () => {
+    const master = state().election.own?.node
+    if (master !== undefined && master !== lastMaster && master !== node.config.node)
+      recentVotes.passOn((request, answered) => node.send(master, { t: 'voteAsked', request, answered }))
+    lastMaster = master
   })
   const engine: CometbftEngine = new CometbftEngine({
     config,
@@ -74,7 +86,7 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
     others: () => (requests.isWaiting ? [] : others()),
     strandedElsewhere,
     recentVotes,
-    isLogged: (request) => signRules(signStateOf(state()), request, state().guard.token).kind === 'repeat',
+    ruleFor: (request) => signRules(signStateOf(state()), request, state().guard.token).kind,
     wouldRefuse: () => signer.needsOperator() || signer.isHeightClosed(engine.height + 1) || requests.isWaiting,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     lastSigned: () => signStateOf(state()).last,
@@ -133,7 +145,7 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
       onKey: (from, message) => keys.wholeKey.onPeer(from, message),
       onShares: (from, message) => keys.shares.onPeer(from, message),
       onVoteAsked(from, request, answered) {
-        if (from === state().election.own?.node) recentVotes.heard(request, answered)
+        if (state().election.peers.has(from)) recentVotes.heard(request, answered)
       },
       onStops: (from, token) => stopOrder.onStops(from, token),
     },

@@ -79,6 +79,12 @@ export function readAsk(bytes: Uint8Array): Ask {
   return { ask: 'sign', ...ask, skipsExtension: act === 'vote' && wrapped.integer(SKIP_EXTENSION) !== 0 }
 }
 
+/** Whether a valid request is for a vote or a proposal. */
+export function isAboutAct(bytes: Uint8Array): boolean {
+  const message = new Message(bytes)
+  return message.has(ASK.vote) || message.has(ASK.proposal)
+}
+
 export function pong(): Uint8Array {
   return messageOf([bytesField(ANSWER.ping, new Uint8Array(0))])
 }

@@ -1,0 +1,88 @@
+/** SG15: when a master signs a vote that its daemon does not ask for now. `e2e/long/cometbft-steps.test.ts` hands such votes to real daemons. */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import type { Log } from '@baton/shared/base/log'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { pong, readAsk, type SignAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
+import { RecentVotes } from '../../../node-runtime/src/daemon/engines/cometbft/recent-votes.ts'
+import { type StrandedPorts, StrandedVotes } from '../../../node-runtime/src/daemon/engines/cometbft/stranded-votes.ts'
+
+const { messages } = JSON.parse(readFileSync(join(import.meta.dirname, '../../golden/cometbft-signer.json'), 'utf8'))
+const recorded = (what: string, part: 'request' | 'answer' = 'request') =>
+  Buffer.from(messages.find((one: { what: string }) => one.what === what)[part], 'hex')
+const PRECOMMIT = recorded('precommit')
+const { request } = readAsk(PRECOMMIT) as SignAsk
+const refuse = async (bytes: Uint8Array) => {
+  const ask = readAsk(bytes)
+  return ask.ask === 'sign' ? ask.refused('this node is not master') : pong()
+}
+
+/** Its cluster refuses every signature. */
+function strandedVotes(more: Partial<StrandedPorts> = {}) {
+  const sign = vi.fn<StrandedPorts['sign']>(async () => null)
+  const recent = new RecentVotes(() => undefined)
+  recent.asked(PRECOMMIT)
+  const stranded = new StrandedVotes({
+    url: '',
+    address: 'AB',
+    lastSigned: () => request,
+    recent,
+    ruleFor: () => 'repeat',
+    sign,
+    shown: () => [],
+    listenAddress: () => null,
+    onHanded() {},
+    log: { warn: expect.unreachable } as unknown as Log,
+    ...more,
+  })
+  return { stranded, sign }
+}
+
+test('[SG15] a new master signs the vote that it has just refused, before the next request of its daemon', async () => {
+  const { stranded, sign } = strandedVotes()
+  const signer = stranded.inTurnWith(refuse)
+  const order: string[] = []
+  sign.mockImplementation(() => new Promise(setImmediate).then(() => order.push('late')).then(() => null))
+  await Promise.all([
+    signer(PRECOMMIT),
+    signer(recorded('ping')),
+    stranded.signLate(request.height),
+    signer(recorded('proposal')).then(() => order.push('next')),
+  ])
+  expect([sign.mock.calls, order]).toEqual([[[PRECOMMIT]], ['late', 'next']])
+})
+
+test.each([
+  ['was signed', { signer: async () => recorded('precommit', 'answer') }],
+  ['is a proposal', { bytes: recorded('proposal'), decided: 0 }],
+  ['is for a height before the last block', { decided: request.height + 1 }],
+  ['breaks the lock of an earlier master', { rule: 'abstain' }],
+  ['came from a process that has ended', { hasEnded: true }],
+] as const)('[SG15] a new master signs nothing late if the last request %s', async (_, given) => {
+  const usual = { signer: refuse, bytes: PRECOMMIT, decided: request.height, rule: 'sign', hasEnded: false } as const
+  const { signer, bytes, decided, rule, hasEnded } = { ...usual, ...given }
+  const { stranded, sign } = strandedVotes({ ruleFor: () => rule })
+  await stranded.inTurnWith(signer)(bytes)
+  if (hasEnded) stranded.forget()
+  await stranded.signLate(decided)
+  expect(sign).not.toHaveBeenCalled()
+})
+
+test('[SG15] a vote that could not be signed again is tried again only after 5 s', async () => {
+  const round_state = { 'height/round/step': `${request.height}/0/6`, height_vote_set: [] }
+  const daemon = createServer((_, response) => response.end(JSON.stringify({ result: { round_state } })))
+  await once(daemon.listen(0, '127.0.0.1'), 'listening')
+  const clock = vi.spyOn(performance, 'now')
+  onTestFinished(() => void [clock.mockRestore(), daemon.close()])
+  const { stranded, sign } = strandedVotes({ url: `http://127.0.0.1:${(daemon.address() as AddressInfo).port}` })
+  const counts = []
+  for (const at of [0, 2_000, 2_500, 6_999, 7_000]) {
+    clock.mockReturnValue(at)
+    await stranded.look(request.height - 1, true)
+    counts.push(sign.mock.calls.length)
+  }
+  expect(counts).toEqual([0, 1, 1, 1, 2])
+})
