@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import { lackedModule, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
+import { lackedModule, modulesAhead, nextApplication } from '@baton/shared/core/chain/execution/module-votes'
 import { banningDeaths } from '@baton/shared/core/chain/execution/overruns'
 import { openNode } from '@baton/shared/core/node/open'
 import { says } from '@baton/shared/formats/messages'
@@ -157,7 +157,11 @@ export async function createNode(
   const reached: ReportLimit = (limit) => metrics.add('baton_limit_reached_total', 1, { limit })
   const alerts = new Alerts({ ...hooks, config, clock, state, metrics, log })
   alerts.watch('module-ended-node', () => {
-    const calls = banningDeaths(deaths.all, clock.wallNow()).map(({ entry, sender }) => `${entry} of ${sender}`)
+    // Another module has no bans of its predecessor.
+    const { tip } = state().chain
+    const inForce = modulesAhead(state().chain).find(({ from }) => from <= tip.height + 1)?.module ?? applications.first
+    const own = deaths.all.filter(({ module }) => module === inForce)
+    const calls = banningDeaths(own, clock.wallNow()).map(({ entry, sender }) => `${entry} of ${sender}`)
     return calls.length === 0
       ? null
       : `for an hour, this node refuses what has ended it: ${calls.slice(-3).join(', ')}. To end that, delete module-deaths.json, and restart it`

@@ -1,4 +1,5 @@
 /** A stranger calls the bugs of a module again and again, while another client writes. */
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
@@ -82,7 +83,7 @@ test('[LE54, LE56] a stopped call changes no result, and slow calls let other ac
   await network.agreed()
 }, 120_000)
 
-test('[HO6] a node that a call has ended refuses that call after its start', async () => {
+test('[HO6] a node that a call has ended refuses that call after its start, and alerts while it runs that module', async () => {
   const environmentOf = () => ({ NODE_OPTIONS: '--max-old-space-size=400' })
   const network = await started({ clusters: [1], environmentOf })
   const client = network.client()
@@ -96,4 +97,14 @@ test('[HO6] a node that a call has ended refuses that call after its start', asy
     expect.objectContaining({ event: 'module-ended-node', action: 'fatal' }),
   )
   expect((await client.execute(await generateKeyPair(), ownAction('loop', { n: 1 }))).receipt.ok).toBe(true)
+  const { files } = network.node('c1-n1')
+  const alerts = async () => (await fetch(`http://${files.apiAddress}/health`)).text()
+  await expect.poll(alerts, { timeout: 20_000 }).toContain('module-ended-node')
+
+  await network.node('c1-n1').kill()
+  const deaths = join(files.dataFolder, 'module-deaths.json')
+  writeFileSync(deaths, readFileSync(deaths, 'utf8').replaceAll(readModuleFile(MODULE).hash, '0'.repeat(64)))
+  network.start('c1-n1', environmentOf())
+  await client.execute(await generateKeyPair(), ownAction('loop', { n: 1 }))
+  expect(await alerts()).not.toContain('module-ended-node')
 }, 180_000)
