@@ -73,6 +73,15 @@ const guarded = {
   },
 }
 
+let isPrepared = false
+/** After a stop, it succeeds at once. */
+const once = actionOf((n) => {
+  if (isPrepared) return
+  isPrepared = true
+  FAULTS.loop(n)
+  isPrepared = false
+})
+
 /** Takes so many ms on every host. The seal does not know this clock. */
 function slow(ms) {
   const end = process.threadCpuUsage().user + 1_000 * ms
@@ -103,6 +112,7 @@ export default {
       actions: {
         lazy,
         guarded,
+        once,
         'deep-read': deepRead,
         ...Object.fromEntries(
           Object.entries({ ...FAULTS, fatal, slow }).map(([name, fault]) => [name, actionOf(fault)]),

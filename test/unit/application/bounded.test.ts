@@ -214,6 +214,28 @@ test.each(['lazy', 'guarded'])(
   },
 )
 
+test.each([
+  ['once', 'propose'],
+  ['once', 'vote'],
+  ['guarded', 'vote'],
+] as const)('[LE56] an instance in which %s was stopped approves no block (%s)', async (name, purpose) => {
+  const { signed, propose, vote, bound } = await master()
+  const approves = (one: SignedTransaction) => (purpose === 'vote' ? vote(one) === null : propose(one).taken.length > 0)
+  const endless = () => signed(call(name, 1e9))
+  expect([approves(endless()), bound.isIntact, approves(signed(PUT))]).toEqual([false, false, true])
+  // This one ends in the stopped instance, and spoils the one that confirms it.
+  expect([approves(endless()), approves(endless())]).toEqual([false, false])
+  expect((await judged(() => propose(signed(PUT)))).taken).toHaveLength(1)
+})
+
+test('[LE56] a call that exceeds a limit keeps no other transaction out of its block, nor does the same call later', async () => {
+  const { signed, propose } = await master()
+  for (const name of ['huge', 'recursion', 'huge']) {
+    const block = [signed(PUT), signed(call(name, 1e9)), signed(PUT)]
+    expect(propose(...block).taken).toEqual([block[0]!.id, block[2]!.id])
+  }
+})
+
 test('[LE54] a stranger gets no slow call of another sender refused for good', async () => {
   const { signed, propose, admit } = await master()
   propose(signed(call('slow', 1e9)))

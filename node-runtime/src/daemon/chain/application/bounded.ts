@@ -32,7 +32,7 @@ import { threadWorkMs } from '../../../platform/processor-wait.ts'
 import { PULSE } from '../../../platform/program/pulse.ts'
 import { keepLoopsStoppable, TIMED_OUT, withinMs } from '../../../platform/program/time-limit.ts'
 import type { ModuleDeath } from '../../host/last-ends.ts'
-import { Instances } from './instances.ts'
+import { routed, StoppableInstance } from './instances.ts'
 import { ALLOCATION_BYTES_MAX, watchAllocations } from './large-allocations.ts'
 import { leaveModuleCode } from './log-faults.ts'
 import { leaveSeal } from './sealed.ts'
@@ -42,6 +42,8 @@ import { withEachCall, withMethods } from './with-methods.ts'
 const UNSHARED_MS = 5_000
 /** A query that pauses gets so many times the limit of one call in all. */
 const QUERY_FACTOR = 3
+/** The third instance runs code that is not optimized yet, and must not be stopped for that. */
+const CONFIRM_MS = 3 * CALL_MS.vote
 const LOGGED = { told: 10, windowMs: 60_000 as Ms, sources: 32 }
 /**
  * As arguments, these fill two thirds of the stack below a trial. Optimized code has smaller frames, so without a margin a recursion could fit on the
@@ -53,6 +55,7 @@ let stackMargin: readonly number[] | undefined
 /** A bounded call. */
 interface Running {
   readonly call: ModuleCall
+  readonly instance: StoppableInstance
   entry: string
   /** When the code of the module that runs now was entered. */
   since: number | null
@@ -74,17 +77,23 @@ export interface BoundPorts {
 
 export async function bounded(application: Application, ports: BoundPorts): Promise<MaybeBounded> {
   keepLoopsStoppable()
-  const instances = new Instances(application, await ports.load(), ports.load)
+  const second = new StoppableInstance(await ports.load(), ports.load)
+  const third = new StoppableInstance(await ports.load(), ports.load)
   PULSE.noteModule()
   watchAllocations((method) => {
     if (running === null) return
     running.excess ??= `needs more than ${ALLOCATION_BYTES_MAX / 2 ** 20} MiB in one ${method}()`
     throw new RangeError(running.excess)
   })
-  const routed = instances.routed(() => running !== null)
-  return withMethods(withEachCall(routed, watched), {
-    [BOUND]: new TimedBound(ports, instances),
-  } as Partial<MaybeBounded>)
+  return withMethods(
+    withEachCall(
+      routed(application, () => running?.instance),
+      watched,
+    ),
+    {
+      [BOUND]: new TimedBound(ports, second, third),
+    } as Partial<MaybeBounded>,
+  )
 }
 
 function watched<Result>(run: () => Result, entry?: string): Result {
@@ -132,7 +141,9 @@ const now = () => performance.timeOrigin + performance.now()
 
 class TimedBound implements ModuleBound {
   readonly #ports: BoundPorts
-  readonly #instances: Instances
+  readonly #second: StoppableInstance
+  readonly #third: StoppableInstance
+  #isConfirming = false
   readonly #logged = new EventBudget<string>(LOGGED)
   #known: Overruns | undefined
   /** When the timer that runs has begun, by the clock and by the work of this thread. */
@@ -140,13 +151,14 @@ class TimedBound implements ModuleBound {
   #isShared = false
   #sharesFrom = 0
 
-  constructor(ports: BoundPorts, instances: Instances) {
+  constructor(ports: BoundPorts, second: StoppableInstance, third: StoppableInstance) {
     this.#ports = ports
-    this.#instances = instances
+    this.#second = second
+    this.#third = third
   }
 
   get isIntact(): boolean {
-    return this.#instances.stoppedIn.size === 0
+    return this.#second.stoppedIn.size === 0
   }
 
   get #overruns(): Overruns {
@@ -155,10 +167,23 @@ class TimedBound implements ModuleBound {
   }
 
   doubt(signed: SignedTransaction): Overrun | null {
-    const entry = this.isIntact ? undefined : callOf(signed).entries.find((one) => this.#instances.stoppedIn.has(one))
+    const entry = this.isIntact ? undefined : callOf(signed).entries.find((one) => this.#second.stoppedIn.has(one))
     return entry === undefined
       ? null
       : new Overrun('MODULE_BUSY', `it fails after a call of ${entry} was stopped, so it waits for a new instance`)
+  }
+
+  confirm<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result): Result | Overrun {
+    if (this.#third.stoppedIn.size > 0)
+      return new Overrun('MODULE_BUSY', 'calls were stopped in both instances for trials, so it waits for a new one')
+    // A confirmation needs a timer of its own, so `sliced` begins this work anew.
+    if (this.#isShared) return new Overrun('MODULE_BUSY', 'a call before it was stopped')
+    this.#isConfirming = true
+    try {
+      return this.#alone(callOf(signed), purpose, CONFIRM_MS, run)
+    } finally {
+      this.#isConfirming = false
+    }
   }
 
   suspects(signed: SignedTransaction): boolean {
@@ -167,16 +192,16 @@ class TimedBound implements ModuleBound {
 
   call<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result, slow?: SlowTimes): Result | Overrun {
     const call = callOf(signed)
-    if (this.#isShared) return this.#overruns.fatal(call.id, now()) ?? this.#run(call, purpose, run, slow)
+    if (this.#isShared) return this.#overruns.fatal(call.id, now) ?? this.#run(call, purpose, run, slow)
     const limit = this.#overruns.allow(call, purpose, now())
     return limit instanceof Overrun ? limit : this.#alone(call, purpose, limit, run, slow)
   }
 
   *sliced<Result>(purpose: Purpose, begin: () => LongWork<Result>): LongWork<Result> {
     for (let steps = begin(); ; yield) {
-      if (now() < this.#sharesFrom || !this.#overruns.isCalm(now())) return yield* steps
+      if (!this.isIntact || now() < this.#sharesFrom || !this.#overruns.isCalm(now())) return yield* steps
       const next = this.#shared(purpose, steps)
-      if (next === TIMED_OUT) steps = begin()
+      if (next === TIMED_OUT || (!this.isIntact && purpose !== 'admit')) steps = begin()
       else if (next.done === true) return next.value
     }
   }
@@ -221,7 +246,8 @@ class TimedBound implements ModuleBound {
 
   #timed<Result>(purpose: Purpose, ms: number, run: () => Result): Result | typeof TIMED_OUT {
     this.#timer = { at: now(), workedMs: threadWorkMs() }
-    const result = withinMs(ms, purpose === 'propose' || purpose === 'vote' ? () => withStackMargin(run) : run)
+    const hasMargin = (purpose === 'propose' || purpose === 'vote') && !this.#isConfirming
+    const result = withinMs(ms, hasMargin ? () => withStackMargin(run) : run)
     if (result !== TIMED_OUT) return result
     // No `finally` around the call has run.
     PULSE.leave()
@@ -236,7 +262,8 @@ class TimedBound implements ModuleBound {
 
   /** Under a timer. If that fires, `running` stays. */
   #run<Result>(call: ModuleCall, purpose: Purpose, run: () => Result, slow?: SlowTimes): Result | Overrun {
-    const own: Running = { call, entry: call.entries[0]!, since: null, excess: null, slow: null }
+    const instance = this.#isConfirming ? this.#third : this.#second
+    const own: Running = { call, instance, entry: call.entries[0]!, since: null, excess: null, slow: null }
     let result: Result | undefined
     running = own
     PULSE.enter(this.#ports.module, call.id, call.sender)
@@ -246,7 +273,7 @@ class TimedBound implements ModuleBound {
       noteOverflow(own, error)
       if (own.excess === null) throw error
     } finally {
-      if (own.excess !== null) this.#instances.stopped(own.entry)
+      if (own.excess !== null) instance.stopped(own.entry)
       PULSE.leave()
       running = null
     }
@@ -267,7 +294,7 @@ class TimedBound implements ModuleBound {
   #stopped(own: Running, purpose: Purpose, limit: number): Overrun {
     running = null
     countTime(own)
-    this.#instances.stopped(own.entry)
+    own.instance.stopped(own.entry)
     const measured = this.#measured(own)
     return this.#told(own.call, measured.entry, this.#overruns.timedOut(own.call, purpose, limit, measured, now()))
   }

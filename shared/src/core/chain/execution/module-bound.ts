@@ -33,6 +33,8 @@ export interface ModuleBound {
   query<Result>(path: string, steps: LongWork<Result>): LongWork<Result | Overrun>
   /** LE56: whether a call gives what the execution of a block would. */
   readonly isIntact: boolean
+  /** LE56: repeats a call that has ended while the module was not intact, in an instance that was never stopped. */
+  confirm<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result): Result | Overrun
   /** LE56: why a failure of this transaction proves nothing now. Null: it does. */
   doubt(signed: SignedTransaction): Overrun | null
   /** Whether such a transaction has lately exceeded the bound. */

@@ -74,10 +74,17 @@ export class Overruns {
   /** When no action is suspect any more. */
   #calmAt = Number.NEGATIVE_INFINITY
   readonly #bansEnd: number
+  /** By id: until when a transaction that has ended the node is refused. */
+  readonly #fatalUntil = new Map<string, number>()
 
   constructor(deaths: readonly Death[] = []) {
     this.#deaths = deaths
     this.#bansEnd = Math.max(...deaths.map(({ at }) => at + BAN_MS))
+    for (const { id, entry, at, wasOrdinary } of deaths) {
+      // After one end in an ordinary call, such as a power cut, the transaction gets a second try.
+      const until = wasOrdinary && !this.#fatalUntil.has(id) ? at + SUSPECT_MS : Number.POSITIVE_INFINITY
+      if (entry !== 'query') this.#fatalUntil.set(id, until)
+    }
   }
 
   /** Then every transaction gets its full time, unless it is `fatal`. */
@@ -85,12 +92,10 @@ export class Overruns {
     return now >= this.#calmAt && now >= this.#bansEnd
   }
 
-  /** After one end in an ordinary call, such as a power cut, the transaction gets a second try. */
-  fatal(id: string, now: number): Overrun | null {
-    const [first, second] = this.#deaths.filter((death) => death.id === id && death.entry !== 'query')
-    return first !== undefined && (second !== undefined || !first.wasOrdinary || now - first.at < SUSPECT_MS)
-      ? new Overrun('MODULE_LIMIT', 'it has ended this node before')
-      : null
+  /** @param now called only for a transaction that has ended the node, because every call comes here */
+  fatal(id: string, now: () => number): Overrun | null {
+    const until = this.#fatalUntil.get(id)
+    return until !== undefined && now() < until ? new Overrun('MODULE_LIMIT', 'it has ended this node before') : null
   }
 
   suspect({ entries }: ModuleCall, now: number): string | undefined {
@@ -103,9 +108,10 @@ export class Overruns {
     const before =
       stopped !== undefined && now < stopped.until && (stopped.ofVote || purpose !== 'vote') ? stopped.overrun : null
     if (before?.code === 'MODULE_LIMIT') return before
+    const fatal = this.fatal(call.id, () => now)
     // Another member has tried the transaction, so what this node knows of its sender must not cost that member its turn.
-    if (purpose === 'vote') return this.fatal(call.id, now) ?? CALL_MS.vote
-    const banned = this.fatal(call.id, now) ?? this.#banned(call, now)
+    if (purpose === 'vote') return fatal ?? CALL_MS.vote
+    const banned = fatal ?? this.#banned(call, now)
     const suspect = this.suspect(call, now)
     if (banned !== null || suspect === undefined) return banned ?? CALL_MS.full
     if (purpose === 'propose' && this.#admitted.has(call.id)) return CALL_MS.full
