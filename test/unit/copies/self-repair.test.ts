@@ -2,9 +2,11 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { noteFirst } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { StateTaker } from '../../../node-runtime/src/daemon/chain/snapshots/state-taker.ts'
 import { DATABASE_FILE } from '../../../node-runtime/src/daemon/store/schema.ts'
@@ -89,6 +91,16 @@ test.each([true, false])('[GU8] a repair counts only if its state has replaced t
   const alert = await startAgain()
   const signs = [repairedAt(dataFolder) > 0, usableAsides(dataFolder).length > 0, alert !== undefined]
   expect(signs).toEqual([isDone, isDone, isDone])
+})
+
+test('[GU8] the wait for the next repair ends when the module is replaced', async () => {
+  const { dataFolder, copy, startAgain } = await wrongNode()
+  await copy()
+  adoptStateFile(dataFolder)
+  await startAgain()
+  expect(repairedAt(dataFolder)).toBeGreaterThan(0)
+  noteFirst(dataFolder, 'a'.repeat(64) as Hash)
+  expect(repairedAt(dataFolder)).toBe(0)
 })
 
 test.each([

@@ -1,10 +1,22 @@
 /** RG9: puts the database of a node aside, so that its next start executes every block again from genesis. Nothing is deleted. */
-import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
+import { VERSION } from '../../platform/program/version.ts'
+import { notedFirst } from '../chain/application/module-folder.ts'
 import { DATABASE_FILE } from './schema.ts'
 
 /** Each has a whole database, and may have the last copy of blocks. So only an operator deletes one. */
@@ -13,7 +25,7 @@ export const ASIDES_MAX = 8
 const KEPT = '-kept'
 /** GU8: the same, for a database with a wrong result. */
 const WRONG = `-wrong-result${KEPT}`
-/** Its date is that of the last repair. It stays when the evidence is deleted. */
+/** Its date is that of the last repair, and it names the program that was wrong. It stays when the evidence is deleted. */
 const REPAIRED_FILE = 'repaired'
 /** Ends the name of a folder whose blocks an operator has given up. The node never reads it. */
 const GIVEN_UP = '-given-up'
@@ -62,7 +74,7 @@ export function keepDatabaseAside(folder: string, now: Date, isWrong = false): s
   const aside = newFolder(folder, now, isWrong ? WRONG : KEPT)
   try {
     linkSync(join(folder, DATABASE_FILE), join(aside, DATABASE_FILE))
-    if (isWrong) writeFileSync(join(aside, REPAIRED_FILE), `${now.toISOString()}\n`, { mode: 0o600 })
+    if (isWrong) writeFileSync(join(aside, REPAIRED_FILE), programIn(folder), { mode: 0o600 })
     syncFolder(aside)
     syncFolder(folder)
     return aside
@@ -83,9 +95,16 @@ export function settleAsides(folder: string): void {
   }
 }
 
-/** 0: never. */
+/** GU8. 0: never, or under another program. */
 export function repairedAt(folder: string): number {
-  return statSync(join(folder, REPAIRED_FILE), { throwIfNoEntry: false })?.mtimeMs ?? 0
+  const file = join(folder, REPAIRED_FILE)
+  if (!existsSync(file)) return 0
+  // A power cut can leave the file empty.
+  return ['', programIn(folder)].includes(readFileSync(file, 'utf8')) ? statSync(file).mtimeMs : 0
+}
+
+function programIn(folder: string): string {
+  return `Baton ${VERSION}, Node ${process.version}, module ${notedFirst(folder) ?? 'as agreed'}\n`
 }
 
 export function wrongDatabases(folder: string): readonly string[] {
