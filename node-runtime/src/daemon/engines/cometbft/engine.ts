@@ -197,7 +197,13 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     })
     this.#standing.start()
     const { recentVotes, ruleFor } = this.#ports
-    const unasked = cometbftSigner({ key, signing, ask, votes: recentVotes, onAnswered: () => undefined })
+    const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
+    const checks: SignerPorts['screen'] = (message) =>
+      this.#isCutOff
+        ? Promise.resolve('the engine is cut off from its chain')
+        : remote && screen({ chain: remote.chain, ...heights }, message)
+    const common = { key, signing, ask, votes: recentVotes, screen: checks }
+    const unasked = cometbftSigner({ ...common, onAnswered: () => undefined })
     const stranded = new StrandedVotes({
       recent: recentVotes,
       ruleFor,
@@ -211,22 +217,14 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       log,
     })
     this.#stranded = stranded
-    const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
     const extensions = new VoteExtensions(this.#url)
     this.#signer = new SignerLink({
       address: this.#address,
       answer: stranded.inTurnWith(
         cometbftSigner({
-          key,
-          signing,
+          ...common,
           reportedKey: () => this.#blockSync.shown(key),
-          ask,
-          votes: recentVotes,
           hasNoExtensions: (height) => extensions.areOffAt(height),
-          screen: (message) =>
-            this.#isCutOff
-              ? Promise.resolve('the engine is cut off from its chain')
-              : remote && screen({ chain: remote.chain, ...heights }, message),
           onAnswered: (request, answer, ms, isLogged) => {
             this.#standstill.asked(request.round, answer.signs ? null : request.height)
             // A vote that the holders of shares have failed to sign counts as missed.
