@@ -82,6 +82,7 @@ export const SCENES = {
       play.run(100)
       play.demand('the node recovers', () => standby.state.recovery !== null, 0)
       play.demand('no view has the mark', () => standby.disk.view?.lastClean === null, 0)
+      play.kill([standby])
       play.start()
       play.demand('RG13 no fallback is needed', () => play.deciding === to && play.isWhole(), 15_000)
     },
