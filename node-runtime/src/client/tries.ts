@@ -1,7 +1,7 @@
 /** API32: the tries of one call to submit. A refusal at admission is the word of one master about its own state, and need not be the outcome. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import { readRefusal } from '@baton/shared/formats/messages'
+import { reasonOf } from '@baton/shared/formats/messages'
 import type { Stale } from '../api/stale.ts'
 import { type EndpointRequest, wasNotSent } from './endpoint.ts'
 import { isNotHere, worthRetrying } from './retry.ts'
@@ -49,9 +49,10 @@ export class Tries {
  * Whether no node executes the transaction after one has refused it so. That node has found it in no block, and its cause never ends. A used quota, a
  * frozen key or a key that is not admitted yet may be different at a later height.
  */
-export function isFinal({ code, message }: BatonError): boolean {
+export function isFinal(error: BatonError): boolean {
+  const { code } = error
   if (code === 'TRANSACTION_REJECTED')
-    return ['EXPIRED', 'WRONG_SEQUENCE', 'VERSION_CONFLICT'].includes(readRefusal(message).refusal ?? '')
+    return ['EXPIRED', 'WRONG_SEQUENCE', 'VERSION_CONFLICT'].includes(reasonOf(error).refusal ?? '')
   return code === 'TRANSACTION_MALFORMED' || code === 'TRANSACTION_SIGNATURE' || code === 'BODY_TOO_LARGE'
 }
 
@@ -64,7 +65,7 @@ export function refusalBehind(error: BatonError): BatonError {
 
 function ofNode(error: BatonError, stale: Stale | null): BatonError {
   if (error.code !== 'TRANSACTION_REJECTED') return error
-  if (readRefusal(error.message).mayBeExecuted) return new BatonError('NOT_HERE', error.message, { cause: error })
+  if (reasonOf(error).mayBeExecuted) return new BatonError('NOT_HERE', error.message, { cause: error })
   // What is final in an earlier state stays so, but another chain proves nothing.
   const isSure = stale === null || (stale !== 'other-chain' && isFinal(error))
   return isSure ? error : unknown(error, `the node's state may be stale (${stale})`)

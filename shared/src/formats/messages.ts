@@ -3,18 +3,42 @@
  * pattern is anchored at a place that no text of a user can take.
  */
 
-export interface Refusal {
+import type { BatonError } from '../base/errors.ts'
+
+/** Why a transaction was refused, for programs: in the `details` of an error, and between nodes. */
+export type Reason = {
   /** The ledger's code, such as `VERSION_CONFLICT`. A receipt has it in a field of its own. */
   readonly refusal?: string
   /** Which action of the transaction was refused, from 1. */
   readonly action?: number
+  /** API32: of the state in which the master has refused it. */
+  readonly height?: number
   /** HI4: the transaction has expired, and the node lacks the ids of earlier blocks. */
   readonly mayBeExecuted?: true
-  /** The text after code and action. */
-  readonly rest: string
+  /** HI4: the transaction was executed, and the node has dropped that block. */
+  readonly lacksResult?: true
 }
 
-export function readRefusal(text: string): Refusal {
+/** From the fields. Only a released node has none, and then its sentence is read. */
+export function reasonOf({ message, details }: Pick<BatonError, 'message' | 'details'>): Reason {
+  return typeof details.refusal === 'string' || details.lacksResult === true ? details : readReason(message)
+}
+
+/** A released master appends its height to a refusal that it sends to another node. */
+export function readForwarded(text: string): { readonly why: string; readonly reason: Reason } {
+  const at = / \(at height (\d+)\)$/.exec(text)
+  const why = text.slice(0, at?.index)
+  return { why, reason: { ...readReason(why), ...(at && { height: Number(at[1]) }) } }
+}
+
+function readReason(text: string): Reason {
+  if (/^\S+ was executed at height \d+, and this node does not have the result/.test(text)) return { lacksResult: true }
+  const { rest: _, ...reason } = readRefusal(text)
+  return reason
+}
+
+/** `rest` is the text after code and action. */
+export function readRefusal(text: string): Reason & { readonly rest: string } {
   const [head, refusal, action] = /^(?:([A-Z][A-Z\d_]*): )?(?:action (\d+): )?/.exec(text)!
   const mayBeExecuted =
     /^EXPIRED: its last height was \d+(?:, the next block has \d+)?\. It may have been executed/.test(text)
@@ -36,14 +60,7 @@ export function amountsIn(text: string): readonly number[] {
   return found?.slice(1).filter(Boolean).map(Number) ?? []
 }
 
-/** A master appends its height to a refusal that it sends to another node. */
-export function readForwarded(text: string): { readonly message: string; readonly height?: number } {
-  const at = / \(at height (\d+)\)$/.exec(text)
-  return at === null ? { message: text } : { message: text.slice(0, at.index), height: Number(at[1]) }
-}
-
 const SENTENCES = {
-  'no-result': /^\S+ was executed at height \d+, and this node does not have the result/,
   'module-agreed': /^the members have agreed on this module/,
   'module-voted': /^\S+ has voted for this module/,
   'module-too-early': /^a module can begin at height \d+ at the earliest/,

@@ -10,7 +10,7 @@ import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { hasReference } from '@baton/shared/core/ledger/owned/references'
-import { expiredAt, readRefusal } from '@baton/shared/formats/messages'
+import { expiredAt, reasonOf } from '@baton/shared/formats/messages'
 import { stringify } from '../../api/answer.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { HEIGHTS_AHEAD } from '../../client/chain-facts.ts'
@@ -135,7 +135,7 @@ async function sendAgain(settling: Settling, sent: Sent): Promise<Settled> {
   if (outcome === null) return withoutBlocks(settling, sent)
   if ('receipt' in outcome) return outcome.receipt
   const { error } = outcome
-  if (readRefusal(error.message).refusal === 'EXPIRED') return afterExpiry(settling, sent, error)
+  if (reasonOf(error).refusal === 'EXPIRED') return afterExpiry(settling, sent, error)
   if (sent.pays ? isFinal(error) : isAboutActions(error)) return null
   throw stillOpen(sent.sent, error)
 }

@@ -2,7 +2,7 @@
 
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
-import { readForwarded, readRefusal, says } from '@baton/shared/formats/messages'
+import { type Reason, readForwarded } from '@baton/shared/formats/messages'
 
 const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   BODY_TOO_LARGE: 'Split the record, or store a hash of it on the chain.',
@@ -15,19 +15,17 @@ const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
 }
 
 /** Every other code means that the network could not take the transaction: the same bytes may be sent again. */
-function submissionRemedy(code: ErrorCode, message: string): string {
-  if (readRefusal(message).refusal === 'MODULE_LIMIT')
-    return 'Check its arguments, and notify whoever maintains the module.'
-  if (code === 'NOT_HELD' && says(message, 'no-result'))
-    return 'Do not sign it anew. Ask a node that has that block for its result, or read an archive.'
+function submissionRemedy(code: ErrorCode, { refusal, lacksResult }: Reason): string {
+  if (refusal === 'MODULE_LIMIT') return 'Check its arguments, and notify whoever maintains the module.'
+  if (lacksResult) return 'Do not sign it anew. Ask a node that has that block for its result, or read an archive.'
   return REMEDIES[code] ?? 'Send the same bytes again, here or to another node: a transaction is executed once.'
 }
 
 /** @param height API32: of the state in which the master has refused the transaction */
 export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
-  const { rest: _, ...refusal } = readRefusal(message)
+  const { reason: refusal } = readForwarded(message)
   return new BatonError(code, message, {
-    remedy: submissionRemedy(code, message),
+    remedy: submissionRemedy(code, refusal),
     details: height === undefined ? refusal : { ...refusal, height },
   })
 }
@@ -38,8 +36,8 @@ export function forwardedWhy({ message, details: { height } }: BatonError): stri
 }
 
 export function forwardedError(code: ErrorCode, why: string): BatonError {
-  const { message, height } = readForwarded(why)
-  return submissionError(code, message, height)
+  const { why: message, reason } = readForwarded(why)
+  return submissionError(code, message, reason.height)
 }
 
 export function unknownOutcome(id: Hash, why: string): BatonError {

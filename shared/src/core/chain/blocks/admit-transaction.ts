@@ -5,7 +5,7 @@ import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type Failure, failure } from '../../../base/result.ts'
 import type { HashFunction } from '../../../base/step.ts'
-import { readRefusal } from '../../../formats/messages.ts'
+import { type Reason, readRefusal } from '../../../formats/messages.ts'
 import type { Application, CheckResult, StateView } from '../application.ts'
 import { applicationFailure } from '../application.ts'
 import type { ChainState } from '../chain.ts'
@@ -26,7 +26,7 @@ import { Trial } from './trial.ts'
 export type Admission =
   | { readonly ok: true; readonly kind: 'new' }
   | { readonly ok: true; readonly kind: 'executed'; readonly receipt: Receipt }
-  | Failure
+  | (Failure & { readonly reason?: Reason })
 
 /**
  * The driver verifies the signature afterwards. Fails with `TRANSACTION_NETWORK`, or with `TRANSACTION_REJECTED` when the application finds that the
@@ -50,21 +50,27 @@ export function admitTransaction(
       ? { ok: true, kind: 'executed', receipt: receipt.value }
       : failure('STORAGE_DAMAGED', `the receipt of ${signed.id}: ${receipt.why}`)
   }
-  if (misfit !== null) return failure('TRANSACTION_REJECTED', misfit.why + doubtAbout(misfit, reader, chain.tip.height))
+  if (misfit !== null) return refusedAt(misfit, reader, chain.tip.height)
   const action = memberActionOf(signed.transaction)
   const check =
     action === null
       ? (checkWork(hash, chain, signed, reader, application) ?? checkWithin(chain, signed, reader, application))
       : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
   if (check.ok) return { ok: true, kind: 'new' }
-  return failure(check.code === 'MODULE_BUSY' ? 'BUSY' : 'TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
+  const why = `${check.code}: ${check.why}`
+  // An application names the action as in a receipt, which has only a text for it.
+  const { action: at } = readRefusal(why)
+  const reason = { refusal: check.code, ...(at !== undefined && { action: at }) }
+  return { ...failure(check.code === 'MODULE_BUSY' ? 'BUSY' : 'TRANSACTION_REJECTED', why), reason }
 }
 
-/** HI4. The client libraries know such a refusal by these words. */
-function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>, tip: Height): string {
+/** HI4. Released client libraries know the doubt by its words. */
+function refusedAt({ why, refusal = '' }: Misfit, reader: Pick<ChainReader, 'stateValue'>, tip: Height): Admission {
   const first = firstBlock(reader)
-  if (readRefusal(why).refusal !== 'EXPIRED' || !lacksIds(first, tip)) return ''
-  return `. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
+  if (refusal !== 'EXPIRED' || !lacksIds(first, tip))
+    return { ...failure('TRANSACTION_REJECTED', why), reason: { refusal } }
+  const doubt = `${why}. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
+  return { ...failure('TRANSACTION_REJECTED', doubt), reason: { refusal, mayBeExecuted: true } }
 }
 
 /** LE36: before version 4 of the rules, nothing but a refusal limits the work of a transaction. LE54: a suspect one is tried before it spreads. */

@@ -10,6 +10,8 @@ import { isBundle, type SignedTransaction } from '../types.ts'
 export interface Misfit {
   readonly fault: 'network' | 'height'
   readonly why: string
+  /** Of a `height`: the code with which `why` begins. */
+  readonly refusal?: string
 }
 
 /** Null: it fits. A transaction of format 2 also names the hash of genesis, because another network can have the same name, and a last height. */
@@ -27,17 +29,17 @@ export function misfitIn(
   if (genesis !== chain.genesis) {
     return { fault: 'network', why: `the transaction is for another network of the name ${network}` }
   }
-  const at = (why: string): Misfit => ({ fault: 'height', why })
+  const at = (refusal: string, why: string): Misfit => ({ fault: 'height', refusal, why: `${refusal}: ${why}` })
   const rules = rulesAt(chain.votes, height)
-  if (rules < 2) return at('NOT_YET: transactions of format 2 need version 2 of the rules')
+  if (rules < 2) return at('NOT_YET', 'transactions of format 2 need version 2 of the rules')
   const early = needsLaterRules(transaction.actions, rules)
   if (early !== null) {
     const { name, since } = early
-    return at(`NOT_YET: ${name} needs version ${since} of the ledger rules, and the network has version ${rules}`)
+    return at('NOT_YET', `${name} needs version ${since} of the ledger rules, and the network has version ${rules}`)
   }
-  if (until < height) return at(`EXPIRED: its last height was ${until}, the next block has ${height}`)
+  if (until < height) return at('EXPIRED', `its last height was ${until}, the next block has ${height}`)
   if (until > height + LIMITS.transactionHeights) {
-    return at(`TOO_LONG: its last height can be at most ${LIMITS.transactionHeights} above the next block, ${height}`)
+    return at('TOO_LONG', `its last height can be at most ${LIMITS.transactionHeights} above the next block, ${height}`)
   }
   return null
 }

@@ -5,7 +5,7 @@ import { BatonError } from '../../../base/errors.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type Failure, failure } from '../../../base/result.ts'
-import { says } from '../../../formats/messages.ts'
+import { type Reason, reasonOf } from '../../../formats/messages.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
 import { storedField } from './stored-field.ts'
 
@@ -75,11 +75,12 @@ export function transactionNotHere(
 }
 
 /** For a repeated transaction whose receipt has gone with its block. */
-export function withoutResult(id: Hash, height: Height): Failure {
-  return failure('NOT_HELD', `${id} was executed at height ${height}, and this node does not have the result`)
+export function withoutResult(id: Hash, height: Height): Failure & { readonly reason: Reason } {
+  const why = `${id} was executed at height ${height}, and this node does not have the result`
+  return { ...failure('NOT_HELD', why), reason: { lacksResult: true } }
 }
 
 /** Whether `withoutResult` has caused this error. Only a node that is still fetching blocks will know more later. */
 export function lacksResult(error: unknown): boolean {
-  return error instanceof BatonError && error.code === 'NOT_HELD' && says(error.message, 'no-result')
+  return error instanceof BatonError && error.code === 'NOT_HELD' && reasonOf(error).lacksResult === true
 }
