@@ -288,6 +288,8 @@ export interface Submit {
   readonly t: 'submit'
   readonly request: number
   readonly transaction: Uint8Array
+  /** LE32: it belongs to a burst of its key, and lets other transactions pass. Not sent. */
+  readonly isBulk?: boolean
 }
 export interface SubmitResult {
   readonly t: 'submitResult'

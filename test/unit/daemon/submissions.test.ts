@@ -1,6 +1,7 @@
 /** Transactions of clients while verification takes time, masters change, and others send the same transactions. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Application } from '@baton/shared/core/chain/application'
@@ -8,6 +9,7 @@ import { encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { withoutResult } from '@baton/shared/core/chain/state/first-block'
 import type { Receipt } from '@baton/shared/core/chain/types'
+import { trafficOf } from '@baton/shared/core/node/peers/traffic'
 import type { PeerMessage, SubmitResult } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { signMint, signPut } from '../../../node-runtime/src/client/sign.ts'
@@ -366,4 +368,25 @@ test('[GU2] a transaction that is forwarded to a claimant just before its grant 
   await expect
     .poll(() => sent.filter(({ t }) => t === 'submitResult'))
     .toMatchObject([{ request: 7, outcome: { ok: true } }])
+})
+
+test("[LE32 FL1] a follower lets other keys pass one key's burst, and keeps the order of that key", async () => {
+  const { submissions, sent } = submissionsOf(standby)
+  const other = { network: world.genesis.network, pair: await generateKeyPair() }
+  const all = [
+    await put('a'),
+    await put('b', 'v'.repeat(30_000)),
+    await put('c'),
+    await signPut(other, { key: 'd', value: 'v' }),
+  ]
+  const submit = ({ bytes }: { bytes: Uint8Array }) => void submissions.submit(bytes).catch(() => {})
+  const lanes = () =>
+    sent.splice(0).map((message) => trafficOf(standby.state.guard, master.node, message, () => {}).lane)
+  all.forEach(submit)
+  const requests = sent.map((message) => asked(message).request)
+  expect(lanes()).toEqual(['chain', 'background', 'background', 'chain'])
+  const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why: '', master: null } as const
+  for (const request of requests) submissions.onPeer(master.node, { t: 'submitResult', request, outcome })
+  submit(await put('e'))
+  expect(lanes()).toEqual(['chain'])
 })

@@ -454,7 +454,9 @@ export class Submissions {
       return
     }
     const request = this.#waiting.ask(waiting, master, signed)
-    if (!this.#ports.send(master, { t: 'submit', request, transaction: signed.bytes })) this.#waiting.unask(waiting)
+    const bulk = this.#waiting.isInBurst(signed) ? { isBulk: true } : {}
+    if (!this.#ports.send(master, { t: 'submit', request, transaction: signed.bytes, ...bulk }))
+      this.#waiting.unask(waiting)
   }
 
   #sweep(): void {

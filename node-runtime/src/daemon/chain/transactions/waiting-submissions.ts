@@ -1,7 +1,7 @@
 /** Transactions whose clients wait for an answer. Everything that is kept for a transaction is removed with it. */
 import { sameBytes } from '@baton/shared/base/codec/same-bytes'
 import type { BatonError } from '@baton/shared/base/errors'
-import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
+import type { Hash, Height, NodeId, PublicKey } from '@baton/shared/base/ids'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Submitted } from '../../../api/node-service.ts'
 
@@ -33,10 +33,15 @@ export interface Waiting {
   repeats: number
 }
 
+/** LE32: a key that has more than this forwarded and unanswered sends a burst. */
+const BURST_BYTES = 16 * 1024
+
 export class WaitingSubmissions {
   readonly #all = new Map<Hash, Waiting>()
   readonly #requests = new Map<number, Waiting>()
   readonly #unheld = new Map<Height, Set<Waiting>>()
+  /** By key. A burst lasts until all is answered, so that the key's transactions keep their order. */
+  readonly #forwarded = new Map<PublicKey, { readonly bytes: number; readonly isBurst: boolean }>()
   #nextRequest = 1
 
   /** Copies that were sent to a node and are not answered yet. */
@@ -89,14 +94,27 @@ export class WaitingSubmissions {
     const request = this.#nextRequest++
     waiting.asked = { request, to, signed }
     this.#requests.set(request, waiting)
+    this.#count(signed, signed.bytes.length)
     return request
+  }
+
+  isInBurst({ transaction }: SignedTransaction): boolean {
+    return this.#forwarded.get(transaction.sender)?.isBurst === true
   }
 
   /** The request was answered, or will never be. */
   unask(waiting: Waiting): void {
     if (waiting.asked === null) return
     this.#requests.delete(waiting.asked.request)
+    this.#count(waiting.asked.signed, -waiting.asked.signed.bytes.length)
     waiting.asked = null
+  }
+
+  #count({ transaction: { sender } }: SignedTransaction, change: number): void {
+    const before = this.#forwarded.get(sender)
+    const bytes = (before?.bytes ?? 0) + change
+    if (bytes === 0) this.#forwarded.delete(sender)
+    else this.#forwarded.set(sender, { bytes, isBurst: before?.isBurst === true || bytes > BURST_BYTES })
   }
 
   askedIn(request: number): Waiting | undefined {

@@ -32,8 +32,10 @@ export function trafficOf(
       return { ...CHAIN, onProgress: () => feed({ kind: 'sending', peer, message }) }
     case 'proposal':
     case 'logShown':
-    case 'submit':
       return CHAIN
+    // The client of a burst waits, so it does not yield.
+    case 'submit':
+      return message.isBulk === true ? { lane: 'background' } : CHAIN
     // The log entry that follows must not pass it.
     case 'voteAsked':
       return standbysOf(guard).includes(peer) ? CHAIN : { ...CHAIN, yields: true }
