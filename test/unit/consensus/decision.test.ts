@@ -43,6 +43,16 @@ test('[NW3 L47] a round with a proposal waits although two thirds have precommit
   expect(bench.timers.has('precommit')).toBe(true)
 })
 
+test('[NW3 L47 L65] only the first round ends at once when two thirds have precommitted nil beside a valid proposal', () => {
+  const bench = new Bench(C4)
+  for (const round of [0, 1]) {
+    bench.proposal(round, A)
+    bench.votes([C1, C2, C3], 'precommit', round, null)
+    expect(bench.running.round).toBe(1)
+  }
+  expect(bench.timers.has('precommit')).toBe(true)
+})
+
 test('[NW3 L49-51] precommits of two thirds decide in any round, and stop all timers', () => {
   const bench = new Bench(C4)
   bench.proposal(0, A)

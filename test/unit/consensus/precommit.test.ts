@@ -11,6 +11,16 @@ test('[NW3 L34-35] starts the prevote timer once, when two thirds prevoted witho
   expect(bench.vote(C4, 'prevote', 0, B).timers).toEqual([])
 })
 
+test('[NW3 L61] precommits nil without the timeout when the nil prevotes rule out a polka', () => {
+  const bench = new Bench(C4)
+  bench.proposal(0, A)
+  bench.votes([C1, C4], 'prevote', 0, A)
+  bench.vote(C2, 'prevote', 0, null)
+  expect(bench.running.progress.step).toBe('prevote')
+  expect(bench.vote(C3, 'prevote', 0, null).send).toMatchObject([{ kind: 'vote', type: 'precommit', block: null }])
+  expect(bench.timers.has('prevote')).toBe(false)
+})
+
 test('[NW3 L36-43] a polka locks the block and precommits it', () => {
   const bench = new Bench(C4)
   bench.proposal(0, A)

@@ -41,12 +41,13 @@ function uponStep(state: RunningState, step: CurrentStep): RunningState | null {
       }
       // L44–L46
       if (quorum === null) return precommit(state, null, step)
+      if (total < state.setting.roster.quorum) return null
+      // L61 without the timeout
+      if (isTurnLost(state)) return precommit(state, null, step)
       // L34–L35
-      if (!progress.timer && total >= state.setting.roster.quorum) {
-        startTimer(state, 'prevote', step)
-        return { ...state, progress: { step: 'prevote', timer: true } }
-      }
-      return null
+      if (progress.timer) return null
+      startTimer(state, 'prevote', step)
+      return { ...state, progress: { step: 'prevote', timer: true } }
     }
     case 'precommit': {
       // L36, L42–L43 after the prevote step: the block becomes valid, but is not locked. Happens once, because validRound is then this round.
@@ -60,7 +61,7 @@ function uponStep(state: RunningState, step: CurrentStep): RunningState | null {
   }
 }
 
-/** L57 without the timeout: so many have prevoted nil that the rest make no polka. They are more than f, so faulty clusters cannot cause it alone. */
+/** L57, L61: so many have prevoted nil that the rest make no polka. They are more than f, so faulty clusters cannot cause it alone. */
 function isTurnLost({ votes, round, setting: { roster } }: RunningState): boolean {
   const nil = votesOfRound(votes, round).prevote.counts.find(({ block }) => block === null)
   return roster.clusters.length - (nil?.count ?? 0) < roster.quorum
@@ -83,9 +84,10 @@ function uponProposal(state: RunningState, judged: JudgedProposal, step: Current
 
 function uponPrecommits(state: RunningState, step: CurrentStep): RunningState | null {
   const { quorum, total } = votesOfRound(state.votes, state.round).precommit
-  // L47, L65 without the timeout: a round in which more than two thirds precommitted nil cannot decide. Only if there was no proposal (a dead
-  // proposer): otherwise a network that finds every block invalid would run through rounds at full speed.
-  if (quorum === null && !state.proposals.has(state.round)) {
+  // L47, L65 without the timeout: a round in which more than two thirds precommitted nil cannot decide. Only if the proposal is missing, or came
+  // too late for the first round: otherwise a network that refuses every block would run through rounds at full speed.
+  const proposal = state.proposals.get(state.round)?.first
+  if (quorum === null && (proposal === undefined || (proposal.valid && state.round === 0))) {
     return skipToRound(state, (state.round + 1) as Round, step)
   }
   // L47–L48
