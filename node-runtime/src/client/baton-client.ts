@@ -548,10 +548,12 @@ export class BatonClient {
           endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })
         return knowing === null ? work(ask, () => null, endpoint) : knowing.attempt(endpoint, ask, work)
       },
-      another: () => {
+      another: (waiting) => {
         this.#discovery?.doubt()
         const other = able(this.#choice.notAvoided())
-        return other?.silence.isAvoided ? null : other
+        if (other?.silence.isAvoided === false) return other
+        const isStranded = about === 'node' && waiting.every(({ silence }) => silence.condition === 'silent')
+        return isStranded && lacking.size === 0 ? this.#choice.cutOff() : null
       },
       failed: (endpoint, error) => {
         if (lacksResult(error)) time.failed(error)

@@ -62,7 +62,14 @@ export class Choice {
   /** Null when every node is avoided. */
   notAvoided(): Endpoint | null {
     for (const endpoint of this.#endpoints.values()) endpoint.silence.askIfBack()
-    return (this.#route === 'masters' ? this.#master() : null) ?? this.#node()
+    const chosen = (this.#route === 'masters' ? this.#master() : null) ?? this.#node()
+    for (const { silence } of this.#endpoints.values()) if (silence.isLost) chosen?.silence.standsInFor(silence)
+    return chosen
+  }
+
+  /** For a write that waits only at silent nodes, while all others are avoided. */
+  cutOff(): Endpoint | null {
+    return [...this.#endpoints.values()].find(({ silence }) => silence.isOnlyCutOff) ?? null
   }
 
   /** In place of a node that lacks what a call needs: one that may have it. Null when every node lacks it. @param turn rises with each attempt */

@@ -3,8 +3,8 @@ import type { Endpoint, EndpointRequest } from './endpoint.ts'
 
 export interface Hedging<Answer> {
   readonly ask: (endpoint: Endpoint, watch: Pick<EndpointRequest, 'onTrouble' | 'isWanted'>) => Promise<Answer>
-  /** A node that is not avoided, or null. Null itself when the client knows only one node. */
-  readonly another: (() => Endpoint | null) | null
+  /** A node that may do better than those that have the request, or null. Null itself when the client knows only one node. */
+  readonly another: ((asked: readonly Endpoint[]) => Endpoint | null) | null
   /** Notes the failure of a node. Returns false if no other node would answer differently. */
   readonly failed: (endpoint: Endpoint, error: unknown) => boolean
   /** For a request that costs no more than a probe: it goes on as soon as a node is late. */
@@ -41,7 +41,7 @@ export function hedged<Answer>(first: Endpoint, { ask, another, failed, isCheap 
 
   function hedge(): void {
     if (!isWanted || [...asked].some(mayAnswerSoon)) return
-    const endpoint = another?.() ?? null
+    const endpoint = another?.([...asked]) ?? null
     if (endpoint !== null) send(endpoint)
   }
 

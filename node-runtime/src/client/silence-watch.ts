@@ -37,6 +37,8 @@ export class SilenceWatch {
   #quietSince = 0
   #usualMs: number | null = null
   #fastestMs: number | null = null
+  /** The node whose times count until this one has answered. */
+  #model: SilenceWatch = this
   /** Probes answered since the last answer to a call. Each doubles the wait for the next, so that a stalled chain is not flooded. */
   #answeredProbes = 0
   #isProbing = false
@@ -62,6 +64,16 @@ export class SilenceWatch {
     return this.#hasFailed || this.isLost
   }
 
+  /** It keeps a write until its cluster has a master again. */
+  get isOnlyCutOff(): boolean {
+    return this.#condition === 'cut-off' && !this.#hasFailed
+  }
+
+  /** This node gets a call in place of that one. It may be the silent master, and the times for an unknown node are longer than a failover. */
+  standsInFor(other: SilenceWatch): void {
+    if (this.#fastestMs === null && other.#fastestMs !== null) this.#model = other
+  }
+
   /**
    * Watches the node while a call waits for it, also for a connection to it.
    * @param onTrouble called again and again while the node is not well
@@ -81,6 +93,7 @@ export class SilenceWatch {
     // The time of an answer that ends a silence says nothing about the next one.
     if (!this.isLost || this.#usualMs === null) this.#usualMs = WEIGHT * ms + (1 - WEIGHT) * (this.#usualMs ?? ms)
     this.#fastestMs = Math.min(this.#fastestMs ?? ms, ms)
+    this.#model = this
     this.#answeredProbes = 0
     if (isSuccess) this.#failures = 0
     this.#heard('well')
@@ -116,7 +129,7 @@ export class SilenceWatch {
   #awaitProbe(since: number, looksLeft: number): void {
     if (this.#quietSince !== since) this.#look()
     else if (looksLeft > 0) {
-      this.#after(this.#within(PROBE_MS, this.#fastestMs, 4) / PROBE_LOOKS, () =>
+      this.#after(this.#within(PROBE_MS, this.#model.#fastestMs, 4) / PROBE_LOOKS, () =>
         this.#awaitProbe(since, looksLeft - 1),
       )
     } else {
@@ -154,8 +167,8 @@ export class SilenceWatch {
   }
 
   #lateMs(): number {
-    const suspectedMs = this.#suspectAfterMs + 2 * (this.#fastestMs ?? LATE_MS.unknown)
-    const usualMs = Math.min(this.#within(LATE_MS, this.#usualMs, 2), suspectedMs)
+    const suspectedMs = this.#suspectAfterMs + 2 * (this.#model.#fastestMs ?? LATE_MS.unknown)
+    const usualMs = Math.min(this.#within(LATE_MS, this.#model.#usualMs, 2), suspectedMs)
     return Math.max(usualMs, Math.min(PROBE_AGAIN.firstMs, usualMs * 2 ** this.#answeredProbes))
   }
 

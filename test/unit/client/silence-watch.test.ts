@@ -40,6 +40,17 @@ test('[API9] with the preset fast, a client that is far away still gives a node 
   expect(silentAfterMs(fast.suspectAfterMs, [100])).toBeGreaterThanOrEqual(600)
 })
 
+test('[API9] a node that has never answered is as soon silent as the node in whose place it is asked', () => {
+  const [standby, master] = [0, 1].map(() => new SilenceWatch(() => new Promise(() => {}), lan.suspectAfterMs))
+  standby!.answered(90, true)
+  master!.standsInFor(standby!)
+  const began = performance.now()
+  master!.watch(() => {})
+  while (master!.condition !== 'silent') vi.advanceTimersToNextTimer()
+  expect(performance.now() - began).toBe(silentAfterMs(lan.suspectAfterMs, [90]))
+  expect(silentAfterMs(lan.suspectAfterMs, [90])).toBeLessThan(silentAfterMs(lan.suspectAfterMs, []) / 2)
+})
+
 test.each([undefined, lan.suspectAfterMs])(
   '[API9] with a suspectAfter of %s, a node has at least a third of a second',
   (ms) => {

@@ -143,6 +143,20 @@ test('[API9] while all nodes are cut off, each gets a call once, and the first a
   expect(asked).toEqual(['c1-n1', 'c1-n2', 'c1-n3'])
 })
 
+test('[API9] a write that waits at a silent master goes to a standby that is still cut off', async () => {
+  const [master, standby] = await Promise.all([startNode('c1-n1'), startNode('c1-n2')])
+  const client = new BatonClient({ urls: [standby.wire.address, master.wire.address], attemptMs: ATTEMPT_MS })
+  onTestFinished(() => client.close())
+  const { submit: accept } = standby.service
+  standby.service.cutOff = true
+  standby.service.submit = () => new Promise(() => {})
+  await client.submit(transaction())
+  master.wire.cut('there', 'back')
+  standby.service.submit = accept
+  await client.submit(transaction())
+  expect([master, standby].map(({ service }) => service.submitted.length)).toEqual([1, 1])
+})
+
 test('[API9] a node that has failed gets no call until it has answered a probe', async () => {
   const { nodes, submit, counts } = await start({ route: 'turn' })
   const [{ service }] = nodes
