@@ -52,8 +52,11 @@ const RARE = files(
 const RARE_E2E = files('e2e/{bundles,reading,sample-project}')
 /** They wait for real timers, derive keys from passphrases or handle large data, which their imports do not show. `npm test` leaves them to `.ci/run`. */
 const HEAVY = files(
+  'unit/adapters/identity/load-identity',
   'unit/adapters/sqlite/{locked,redo,seat-store}',
-  'unit/backup/{series,split-state}',
+  'unit/application/test-chain',
+  'unit/backup/{damaged-redo,series,split-state}',
+  'unit/cli/{kubernetes,submit/earlier-progress,submit/given-up}',
   'unit/copies/{folders,state-copy}',
   'unit/identity/signer-command',
   'unit/{cli/submit,identity}/owner-key',
@@ -61,10 +64,11 @@ const HEAVY = files(
   'unit/control-plane/platforms',
   'unit/daemon/{arbiter/arbiter-node,start-on-full-disk,transaction-index}',
   'unit/daemon/snapshots/{state,state-view}',
+  'unit/demo/input',
   'unit/engines/{horcrux-shards,shares}',
-  'unit/input/{sights,workbook}',
+  'unit/input/{lines,sights,workbook}',
   'unit/ledger/version-4',
-  'unit/released/released-{chain,changes,check,keys,ledger}',
+  'unit/released/released-{chain,changes,check,keys,ledger,shares}',
   'unit/retention/{archive,node,roll-forward,standing-chain,stored}',
 )
 
