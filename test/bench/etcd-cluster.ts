@@ -1,4 +1,4 @@
-/** Three etcd members on this machine, tuned for a fast failover. */
+/** Three etcd members on this machine. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,21 +15,25 @@ interface EtcdMember {
 }
 
 const NAMES = ['m1', 'm2', 'm3'] as const
-const HEARTBEAT_MS = 10
-const ELECTION_MS = 100
+/** Options of etcd. */
+export type EtcdTimes = Readonly<Partial<Record<'heartbeat-interval' | 'election-timeout', number>>>
+export const DEFAULT_TIMES: EtcdTimes = {}
+export const TUNED_TIMES: EtcdTimes = { 'heartbeat-interval': 10, 'election-timeout': 100 }
 const READY_MS_MAX = 30_000
 const WRITE_EVERY_MS = 5
 const ANSWER_MS_MAX = 500
 
 export class EtcdCluster {
   readonly #members: readonly EtcdMember[]
+  readonly #times: EtcdTimes
   #load: NodeJS.Timeout | undefined
 
-  private constructor(members: readonly EtcdMember[]) {
+  private constructor(members: readonly EtcdMember[], times: EtcdTimes) {
     this.#members = members
+    this.#times = times
   }
 
-  static async start(folder: string): Promise<EtcdCluster> {
+  static async start(folder: string, times: EtcdTimes): Promise<EtcdCluster> {
     const ports = await freePorts(2 * NAMES.length)
     const url = (at: number) => `http://127.0.0.1:${ports[at]}`
     const cluster = new EtcdCluster(
@@ -40,6 +44,7 @@ export class EtcdCluster {
         client: url(2 * at + 1),
         process: null,
       })),
+      times,
     )
     for (const member of cluster.#members) cluster.#start(member)
     await cluster.whole().catch((error: unknown) => {
@@ -127,8 +132,7 @@ export class EtcdCluster {
       'initial-advertise-peer-urls': peer,
       'listen-client-urls': client,
       'advertise-client-urls': client,
-      'heartbeat-interval': HEARTBEAT_MS,
-      'election-timeout': ELECTION_MS,
+      ...this.#times,
     }
     const args = Object.entries(options).flatMap(([option, value]) => [`--${option}`, String(value)])
     member.process = spawn('etcd', args, { stdio: 'ignore' })

@@ -18,6 +18,7 @@ import { measureFootprint } from './footprint.ts'
 import { measureGrowth } from './growth.ts'
 import { type JoinOptions, measureJoin } from './join.ts'
 import { measureLargeState } from './large-state.ts'
+import { lossRows, measureLosses } from './losses.ts'
 import type { Machine } from './machine.ts'
 import { measureMemberChanges } from './member-changes.ts'
 import { measureNarrowLinks } from './narrow-link.ts'
@@ -153,6 +154,7 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
         rows.amount(`Cosmos SDK, ${fault} → missed, at most`, Math.max(...missed), 'blocks'),
       ),
   ),
+  losses: part(({ runs }) => measureLosses(runs), lossRows),
   'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
   verifier: part(
     async () => measureVerifiers(),

@@ -8,7 +8,7 @@ import { CometbftChain } from '../../node-runtime/src/trial/local-network/cometb
 import { neededCometbft } from '../../node-runtime/src/trial/local-network/cometbft/program.ts'
 import { clientOutages, MASTER_FAULTS, type MasterFault } from './client-outage.ts'
 import { loadedRate } from './cometbft-rates.ts'
-import { EtcdCluster } from './etcd-cluster.ts'
+import { EtcdCluster, type EtcdTimes, TUNED_TIMES } from './etcd-cluster.ts'
 import { LOAD_PER_SECOND } from './outage.ts'
 import { median } from './statistics.ts'
 import { measureRate, type RateFigures, SATURATING } from './throughput.ts'
@@ -51,16 +51,20 @@ const TIMEOUTS = {
 } as const
 
 /** @throws BatonError CONFIG_INVALID without etcd */
-export async function measureBesideEtcd(turns: number): Promise<BesideEtcd> {
+export function needEtcd(): void {
   if (spawnSync('etcd', ['--version']).error !== undefined)
     throw new BatonError('CONFIG_INVALID', 'etcd is not installed')
+}
+
+export async function measureBesideEtcd(turns: number): Promise<BesideEtcd> {
+  needEtcd()
   const outages = () => ({ baton: [] as number[], etcd: [] as number[] })
   const outage = { kill: outages(), freeze: outages() }
   for (let turn = 0; turn < turns; turn++) {
     const baton = await clientOutages(LIKE_ETCD, FAULTS_IN_A_TURN, LOAD_PER_SECOND)
     for (const fault of MASTER_FAULTS) {
       outage[fault].baton.push(...baton[fault].map(({ firstWriteMs }) => firstWriteMs))
-      outage[fault].etcd.push(...(await etcdOutages(fault)))
+      outage[fault].etcd.push(...(await etcdOutages(fault, TUNED_TIMES, LOAD_PER_SECOND, FAULTS_IN_A_TURN)))
     }
   }
   const medians = ({ baton, etcd }: typeof outage.kill) => ({ baton: median(baton), etcd: median(etcd) })
@@ -95,13 +99,18 @@ export async function measureBesideManyCometbft(turns: number): Promise<BesideMa
   return all
 }
 
-async function etcdOutages(fault: MasterFault): Promise<readonly number[]> {
+export async function etcdOutages(
+  fault: MasterFault,
+  times: EtcdTimes,
+  perSecond: number,
+  runs: number,
+): Promise<readonly number[]> {
   return inFolder(async (folder) => {
-    const cluster = await EtcdCluster.start(folder)
+    const cluster = await EtcdCluster.start(folder, times)
     try {
-      cluster.load(LOAD_PER_SECOND)
+      cluster.load(perSecond)
       const outages: number[] = []
-      for (let run = 0; run < FAULTS_IN_A_TURN; run++) outages.push(await cluster.strikeLeader(fault))
+      for (let run = 0; run < runs; run++) outages.push(await cluster.strikeLeader(fault))
       return outages
     } finally {
       cluster.stop()
@@ -126,7 +135,7 @@ async function cometbftRate(validators: number, timeouts: keyof typeof TIMEOUTS,
   })
 }
 
-async function inFolder<Result>(work: (folder: string) => Promise<Result>): Promise<Result> {
+export async function inFolder<Result>(work: (folder: string) => Promise<Result>): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-peers-'))
   try {
     return await work(folder)

@@ -11,7 +11,7 @@ import type { Way } from './places.ts'
 export const BETWEEN_SITES: readonly Way[] = ['xy', 'yx']
 const OUT_OF_X: readonly Way[] = ['xy', 'xz']
 const INTO_X: readonly Way[] = ['yx', 'zx']
-const AROUND_X = [...OUT_OF_X, ...INTO_X]
+export const AROUND_X = [...OUT_OF_X, ...INTO_X]
 /** TCP then repeats a packet only after about 25 s more, so a connection that waits for it misses the time limit. */
 const LONG_MS = 28_000
 const UP_MS = 1_000

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { signAction } from '../../../node-runtime/src/client/sign.ts'
 import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
@@ -34,6 +35,10 @@ export interface Layout {
   readonly closed?: Readonly<Record<string, 'v' | 'w'>>
   /** All nodes use a relay at z. */
   readonly relay?: true
+  /** Default: `metro`, as in the demo. On a busy machine, a faster preset would switch without a fault. */
+  readonly preset?: TimingPreset
+  /** For a measurement with a client of its own: the sites have no clients, and the nodes no journal of their votes. */
+  readonly isIdle?: true
 }
 
 const RELAY = `${addressOf('z')}:7400`
@@ -64,7 +69,8 @@ export class SitesNetwork {
   }
 
   /** Resolves when the network is whole, with the masters of c1 and c2 at x and those of c3 and c4 at y. */
-  static async start(wires: Namespaces, folder: string, { closed = {}, relay }: Layout): Promise<SitesNetwork> {
+  static async start(wires: Namespaces, folder: string, layout: Layout): Promise<SitesNetwork> {
+    const { closed = {}, relay, preset = 'metro', isIdle = false } = layout
     const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 2 }).map(({ cluster, nodes }) => ({
       cluster,
       nodes: nodes.map((node) => ({ ...node, site: closed[cluster] ?? node.site })),
@@ -75,10 +81,9 @@ export class SitesNetwork {
       clusters,
       addressOf: (node, index) => addressesFrom(addressOf(node.site), 7_100, clusters)(node, index),
       authorityUrl: `http://${CONTROL_PLANE}`,
-      // As in the demo: on a busy machine, a faster preset would switch without a fault.
-      preset: 'metro',
+      preset,
       links: { dialOnly: Object.keys(closed), relays: relay ? [RELAY] : [] },
-      settings: { voteJournal: true },
+      settings: { voteJournal: !isIdle },
       worker: await bundledWorker(),
     })
     const network = new SitesNetwork(wires, files)
@@ -88,9 +93,18 @@ export class SitesNetwork {
     if (relay) network.#start('relay', 'z', ['relay', 'run', ...ofRelay])
     for (const { node } of files.nodes) network.start(node)
     await network.whole(START_MS_MAX)
+    if (isIdle) return network
     await Promise.all([network.#startClient('x'), network.#startClient('y')])
     await network.writes('x', 'y')
     return network
+  }
+
+  get files(): NetworkFiles {
+    return this.#files
+  }
+
+  signal(name: string, signal: NodeJS.Signals): void {
+    this.#processes.get(name)!.kill(signal)
   }
 
   start(name: string): void {
