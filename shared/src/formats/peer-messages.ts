@@ -6,6 +6,7 @@
 import type { ClusterId, Credential, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '../base/ids.ts'
 import type { Ability, Fitness } from './fitness.ts'
 import type { GuardMessage, LogEntry, LogPosition } from './log/types.ts'
+import type { Reason } from './messages.ts'
 import type { Speed } from './speed.ts'
 import type { Proposal, Vote } from './votes/messages.ts'
 
@@ -15,7 +16,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, `faults`, the earlier steps of a round in log entries, and `shard` in `shares`.
- * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes` and `voteAsked`.
+ * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes` and `voteAsked`, and the `reason` of `submitResult`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 10 } as const
 /** The first version that times the votes of other members (PL1). */
@@ -296,7 +297,13 @@ export interface SubmitResult {
   readonly request: number
   readonly outcome:
     | { readonly ok: true; readonly receipt: Uint8Array }
-    | { readonly ok: false; readonly code: string; readonly why: string; readonly master: NodeId | null }
+    | {
+        readonly ok: false
+        readonly code: string
+        readonly why: string
+        readonly reason: Reason
+        readonly master: NodeId | null
+      }
 }
 
 /** RG12: a claim or reshape whose author cannot reach the authority. Any peer can carry it, because the author has signed it. */

@@ -3,11 +3,21 @@
  * the message. Remove a row when its version is not supported any more.
  */
 
+import { readForwarded } from '../formats/messages.ts'
 import type { PeerMessage } from '../formats/peer-messages.ts'
-import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
+import { BARE_HEARTBEAT, type PeerFormats, submitResultWith } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
-  9: { copy: null, blockAt: null, ackTimes: null, voteAsked: null },
+  9: {
+    submitResult: submitResultWith(
+      (why, { height }) => [height === undefined ? why : `${why} (at height ${height})`],
+      readForwarded,
+    ),
+    copy: null,
+    blockAt: null,
+    ackTimes: null,
+    voteAsked: null,
+  },
   8: { stops: null, votesSeen: null, delivery: null, faults: null },
   7: {
     fitness: null,

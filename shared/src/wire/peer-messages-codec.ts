@@ -5,6 +5,7 @@ import { hashToBytes } from '../base/codec/hash-bytes.ts'
 import type { Ms } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { ABILITIES, FITNESS } from '../formats/fitness.ts'
+import type { Reason } from '../formats/messages.ts'
 import { CHAIN_SIGHTS, type PeerMessage, STATE_PAGES, type VoteRun } from '../formats/peer-messages.ts'
 import type { Speed } from '../formats/speed.ts'
 import { SPEED_PARTS } from '../formats/speed.ts'
@@ -26,6 +27,45 @@ const CODE_CHARACTERS = 64
 const PROGRAM_CHARACTERS = 64
 
 export type PeerFormats = { readonly [T in PeerMessage['t']]: MessageFormat<Message<T>> }
+
+/** Versions differ in how a refusal carries its reason. */
+export function submitResultWith(
+  writeWhy: (why: string, reason: Reason) => readonly [why: string, ...fields: unknown[]],
+  readWhy: (why: string, fields: FieldReader) => { readonly why: string; readonly reason: Reason },
+): PeerFormats['submitResult'] {
+  return {
+    number: 18,
+    write({ request, outcome }) {
+      if (outcome.ok) return [request, true, outcome.receipt]
+      const [why, ...fields] = writeWhy(outcome.why, outcome.reason)
+      return [request, false, outcome.code, cut(why), ...fields, outcome.master]
+    },
+    read: (f) => ({
+      t: 'submitResult',
+      request: f.count(),
+      outcome: f.boolean()
+        ? { ok: true, receipt: f.bytes(LIMITS.receiptBytes) }
+        : {
+            ok: false,
+            code: f.text(CODE_CHARACTERS),
+            ...readWhy(f.text(LIMITS.whyCharacters), f),
+            master: f.nullable(() => f.node()),
+          },
+    }),
+  }
+}
+
+function writeReason(why: string, { refusal, action, height, mayBeExecuted, lacksResult }: Reason) {
+  const code = refusal?.slice(0, CODE_CHARACTERS) ?? null
+  return [why, code, action ?? null, height ?? null, mayBeExecuted === true, lacksResult === true] as const
+}
+
+function readReason(why: string, f: FieldReader) {
+  const refusal = f.nullable(() => f.text(CODE_CHARACTERS))
+  const [action, height] = [f.nullable(() => f.count()), f.nullable(() => f.count())]
+  const fields = { refusal, action, height, mayBeExecuted: f.boolean() || null, lacksResult: f.boolean() || null }
+  return { why, reason: Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)) as Reason }
+}
 
 /** A heartbeat without `nodes`, as versions before 7 have it. */
 export const BARE_HEARTBEAT: PeerFormats['heartbeat'] = {
@@ -222,23 +262,7 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.request, m.transaction],
     read: (f) => ({ t: 'submit', request: f.count(), transaction: f.bytes(LIMITS.transactionBytes) }),
   },
-  submitResult: {
-    number: 18,
-    write: ({ request, outcome }) =>
-      outcome.ok ? [request, true, outcome.receipt] : [request, false, outcome.code, cut(outcome.why), outcome.master],
-    read: (f) => ({
-      t: 'submitResult',
-      request: f.count(),
-      outcome: f.boolean()
-        ? { ok: true, receipt: f.bytes(LIMITS.receiptBytes) }
-        : {
-            ok: false,
-            code: f.text(CODE_CHARACTERS),
-            why: f.text(LIMITS.whyCharacters),
-            master: f.nullable(() => f.node()),
-          },
-    }),
-  },
+  submitResult: submitResultWith(writeReason, readReason),
   relayClaim: {
     number: 19,
     write: (m) => [m.request, m.claim, m.certificate],

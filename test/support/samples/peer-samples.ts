@@ -68,7 +68,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   submitResult: {
     t: 'submitResult',
     request: 6,
-    outcome: { ok: false, code: 'NOT_MASTER', why: 'c1-b has taken over', master: C1B },
+    outcome: { ok: false, code: 'NOT_MASTER', why: 'c1-b has taken over', reason: {}, master: C1B },
   },
   relayClaim: { t: 'relayClaim', request: 7, claim: 'YQ.Yg.Yw' as Jws, certificate: 'ZA.ZQ.Zg' as Jws },
   relayReply: { t: 'relayReply', request: 7, reply: '{"t":"reply"}' },

@@ -34,6 +34,11 @@ const entry = fc.record({
   hash,
 })
 
+const reason = fc.record(
+  { refusal: name, action: count, height: count, mayBeExecuted: fc.constant(true), lacksResult: fc.constant(true) },
+  { requiredKeys: [] },
+)
+
 export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<T>> } = {
   hello: any<Of<'hello'>>({
     t: fc.constant('hello'),
@@ -145,7 +150,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     request: count,
     outcome: fc.oneof(
       fc.record({ ok: fc.constant(true), receipt: bytes }),
-      fc.record({ ok: fc.constant(false), code: name, why: text, master: fc.option(name) }),
+      fc.record({ ok: fc.constant(false), code: name, why: text, reason, master: fc.option(name) }),
     ),
   }),
   relayClaim: any<Of<'relayClaim'>>({ t: fc.constant('relayClaim'), request: count, claim: jws, certificate: jws }),

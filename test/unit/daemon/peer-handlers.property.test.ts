@@ -372,8 +372,8 @@ test('[API3, GU2] submitResult: only the master that was asked can answer a clie
     way: frameWay,
     outcome: fc.constantFrom<Message<'submitResult'>['outcome']>(
       { ok: true, receipt },
-      { ok: false, code: 'MEMPOOL_FULL', why: 'later', master: null },
-      { ok: false, code: 'NOT_MASTER', why: 'no more', master: C1B },
+      { ok: false, code: 'MEMPOOL_FULL', why: 'later', reason: {}, master: null },
+      { ok: false, code: 'NOT_MASTER', why: 'no more', reason: {}, master: C1B },
     ),
   })
   const property = fc.asyncProperty(story, mutations, async ({ from, way, outcome }, changes) => {

@@ -136,7 +136,7 @@ test('[API3] a copy with an invalid signature does not cause a refusal of the sa
   const refused = submissions.submit(forged).catch(({ code }) => code)
   const answer = submissions.submit(bytes)
   const { request } = asked(sent[0])
-  const wrong = { ok: false, code: 'TRANSACTION_SIGNATURE', why: 'not valid', master: null } as const
+  const wrong = { ok: false, code: 'TRANSACTION_SIGNATURE', why: 'not valid', reason: {}, master: null } as const
   submissions.onPeer(master.node, { t: 'submitResult', request, outcome: wrong })
   expect(await refused).toBe('TRANSACTION_SIGNATURE')
   await expect.poll(() => sent.length).toBe(2)
@@ -158,7 +158,7 @@ test('[API3] the number of waiting submissions is limited, and each answer makes
   const answers = Array.from({ length: most }, () => submissions.submit(bytes))
   await expect(submissions.submit(bytes)).rejects.toMatchObject({ code: 'MEMPOOL_FULL' })
   const { request } = asked(sent[0])
-  const full = { ok: false, code: 'TRANSACTION_REJECTED', why: 'too late', master: null } as const
+  const full = { ok: false, code: 'TRANSACTION_REJECTED', why: 'too late', reason: {}, master: null } as const
   submissions.onPeer(master.node, { t: 'submitResult', request, outcome: full })
   const codes = await Promise.all(answers.map((answer) => answer.catch(({ code }) => code)))
   expect(new Set(codes)).toEqual(new Set(['TRANSACTION_REJECTED']))
@@ -264,7 +264,7 @@ test('[API32] a refusal names the height of the master, also through a standby',
   expect(await answer).toMatchObject({
     code: 'TRANSACTION_REJECTED',
     message: 'QUOTA_EXCEEDED: none left',
-    details: { height: master.state.chain.tip.height },
+    details: { refusal: 'QUOTA_EXCEEDED', height: master.state.chain.tip.height },
   })
 })
 
@@ -278,7 +278,13 @@ test.each(['link', 'master', 'mastership'])(
     if (lost === 'link') submissions.linkClosed(master.node)
     else submissions.mastershipChanged()
     await expect.poll(() => sent.length).toBe(1)
-    const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why: 'QUOTA_EXCEEDED: none left', master: null } as const
+    const outcome = {
+      ok: false,
+      code: 'TRANSACTION_REJECTED',
+      why: 'QUOTA_EXCEEDED: none left',
+      reason: {},
+      master: null,
+    } as const
     submissions.onPeer(master.node, { t: 'submitResult', request: asked(sent[0]).request, outcome })
     expect(await answer).toBe('NOT_HELD')
   },
@@ -301,7 +307,7 @@ test('[LE36] a transaction that was spread and then left out has an unknown outc
   const forwarded = submissions.submit(bytes).catch(({ code }) => code)
   for (const [at, code] of ['NOT_HELD', 'TRANSACTION_REJECTED'].entries()) {
     await expect.poll(() => sent.length).toBe(at + 1)
-    const outcome = { ok: false, code, why: '', master: null } as const
+    const outcome = { ok: false, code, why: '', reason: {}, master: null } as const
     submissions.onPeer(master.node, { t: 'submitResult', request: asked(sent[at]).request, outcome })
   }
   expect(await forwarded).toBe('NOT_HELD')
@@ -385,7 +391,7 @@ test("[LE32 FL1] a follower lets other keys pass one key's burst, and keeps the 
   all.forEach(submit)
   const requests = sent.map((message) => asked(message).request)
   expect(lanes()).toEqual(['chain', 'background', 'background', 'chain'])
-  const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why: '', master: null } as const
+  const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why: '', reason: {}, master: null } as const
   for (const request of requests) submissions.onPeer(master.node, { t: 'submitResult', request, outcome })
   submit(await put('e'))
   expect(lanes()).toEqual(['chain'])

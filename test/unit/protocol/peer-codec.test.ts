@@ -35,6 +35,18 @@ test.each([5, 6])('[PV2] the frames of version %i match the stored ones, and are
   expectGolden(`peer-frames-${version}`, Object.fromEntries(frames))
 })
 
+test('[API32, PV2] the reason of a refusal travels as fields, and with a released node in its sentence', () => {
+  const through = (version: number, why: string, reason: object) => {
+    const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why, reason, master: null } as const
+    const decoded = decodePeer(encodePeerAs(version, { t: 'submitResult', request: 1, outcome })!, version)
+    expect(decoded).toEqual({ ok: true, message: { t: 'submitResult', request: 1, outcome } })
+  }
+  through(10, 'EXPIRED: action 1: a key (at height 3)', {})
+  through(10, 'any words', { refusal: 'EXPIRED', action: 2, height: 7, mayBeExecuted: true, lacksResult: true })
+  through(9, 'VERSION_CONFLICT: action 2: a key (at height 3)', { refusal: 'VERSION_CONFLICT', action: 2, height: 7 })
+  through(9, 'id was executed at height 1, and this node does not have the result', { lacksResult: true, height: 7 })
+})
+
 test('[PV2] a message of a newer version is malformed in an older one', () => {
   const frame = encodePeer(PEER_SAMPLES.wantActs)
   expect(decodePeer(frame, 5)).toMatchObject(MALFORMED)

@@ -2,7 +2,7 @@
 
 import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
-import { type Reason, readForwarded } from '@baton/shared/formats/messages'
+import type { Reason } from '@baton/shared/formats/messages'
 
 const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   BODY_TOO_LARGE: 'Split the record, or store a hash of it on the chain.',
@@ -21,23 +21,8 @@ function submissionRemedy(code: ErrorCode, { refusal, lacksResult }: Reason): st
   return REMEDIES[code] ?? 'Send the same bytes again, here or to another node: a transaction is executed once.'
 }
 
-/** @param height API32: of the state in which the master has refused the transaction */
-export function submissionError(code: ErrorCode, message: string, height?: number): BatonError {
-  const { reason: refusal } = readForwarded(message)
-  return new BatonError(code, message, {
-    remedy: submissionRemedy(code, refusal),
-    details: height === undefined ? refusal : { ...refusal, height },
-  })
-}
-
-/** The answer to a forwarded transaction has only a text, which an older node passes on as it is. */
-export function forwardedWhy({ message, details: { height } }: BatonError): string {
-  return height === undefined ? message : `${message} (at height ${height})`
-}
-
-export function forwardedError(code: ErrorCode, why: string): BatonError {
-  const { why: message, reason } = readForwarded(why)
-  return submissionError(code, message, reason.height)
+export function submissionError(code: ErrorCode, message: string, reason: Reason = {}): BatonError {
+  return new BatonError(code, message, { remedy: submissionRemedy(code, reason), details: reason })
 }
 
 export function unknownOutcome(id: Hash, why: string): BatonError {

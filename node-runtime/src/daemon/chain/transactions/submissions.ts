@@ -32,7 +32,7 @@ import type { ReportLimit } from '../../../platform/metrics/table.ts'
 import { verifyTransactions } from '../verification/transaction-signatures.ts'
 import { Admissions } from './admissions.ts'
 import type { Mempool } from './mempool.ts'
-import { forwardedError, forwardedWhy, submissionError, unknownOutcome } from './submission-remedies.ts'
+import { submissionError, unknownOutcome } from './submission-remedies.ts'
 import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submissions.ts'
 
 export interface SubmissionPorts {
@@ -274,7 +274,7 @@ export class Submissions {
       if (receipt.ok && receipt.value.id === waiting.id) this.#settle(waiting, receipt.value)
       return
     }
-    const error = forwardedError(isErrorCode(outcome.code) ? outcome.code : 'INTERNAL', outcome.why)
+    const error = submissionError(isErrorCode(outcome.code) ? outcome.code : 'INTERNAL', outcome.why, outcome.reason)
     waiting.mayBeSpread ||= error.code === 'NOT_HELD'
     if (lacksResult(error)) this.#settleFromOwnBlocks(waiting, error)
     // After these two codes, the node that was asked is not master or is too busy, and the sweep sends the transaction again.
@@ -352,7 +352,7 @@ export class Submissions {
     // The sender may have the grant of this node before this node has it. After a refusal, the transaction would wait for the sender's next sweep.
     if (!isLeading(state()) && !isClaiming(state())) {
       const master = masterOf(state())
-      outcome = { ok: false, code: 'NOT_MASTER', why: 'this node is not the master', master }
+      outcome = { ok: false, code: 'NOT_MASTER', why: 'this node is not the master', reason: {}, master }
     } else {
       try {
         const { receipt } = await this.#slices.run(
@@ -362,9 +362,9 @@ export class Submissions {
         outcome = { ok: true, receipt: encodeReceipt(receipt) }
       } catch (error) {
         const known = error instanceof BatonError ? error : new BatonError('INTERNAL', String(error))
-        const [code, why] = [known.code, forwardedWhy(known)]
+        const { code, message: why, details: reason } = known
         // An older node does not know BUSY. With this code it sends the transaction again.
-        outcome = { ok: false, code: code === 'BUSY' ? 'NOT_HELD' : code, why, master: masterOf(state()) }
+        outcome = { ok: false, code: code === 'BUSY' ? 'NOT_HELD' : code, why, reason, master: masterOf(state()) }
       }
     }
     send(from, { t: 'submitResult', request, outcome })
@@ -379,7 +379,8 @@ export class Submissions {
     if (bound !== undefined) requireValid(signed, await verifyTransactions(hash, verifier, [signed]))
     const admission =
       bound === undefined ? this.#admit(signed) : await this.#admissions.run(bound, () => this.#admit(signed))
-    if (!admission.ok) throw submissionError(admission.code, admission.why, state().chain.tip.height)
+    if (!admission.ok)
+      throw submissionError(admission.code, admission.why, { ...admission.reason, height: state().chain.tip.height })
     if (admission.kind === 'executed') {
       return admission.receipt.height <= this.#held ? submitted(admission.receipt) : null
     }
