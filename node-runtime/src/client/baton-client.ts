@@ -7,6 +7,7 @@ import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Health, MembersAnswer, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import type { Stale } from '../api/stale.ts'
+import { codedErrorIn } from '../platform/http/coded-answer.ts'
 import { checked } from '../platform/text/check-input.ts'
 import type { ApplicationModule } from '../setup/application-module.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
@@ -614,9 +615,9 @@ function nobodyKnown(): BatonError {
 }
 
 function toBatchResult(result: unknown): BatchResult {
-  const { error, message, remedy } = result as { error?: unknown; message?: string; remedy?: string }
+  const { error, message = '' } = result as { error?: unknown; message?: string }
   if (typeof error !== 'string') return { ok: true, value: result as Submitted }
   // A newer node may send a code that this version does not know.
   const code = isErrorCode(error) ? error : 'INTERNAL'
-  return { ok: false, error: new BatonError(code, message ?? '', remedy === undefined ? {} : { remedy }) }
+  return { ok: false, error: codedErrorIn({ ...(result as object), error: code, message })! }
 }

@@ -50,6 +50,8 @@ test.each<[BatonError | 'lost' | 'down', BatonError, ErrorCode]>([
   ['lost', new BatonError('TRANSACTION_NETWORK', 'another'), 'NOT_HELD'],
   ['lost', rejection('VERSION_CONFLICT: k has version 2'), 'TRANSACTION_REJECTED'],
   ['lost', rejection('EXPIRED: its last height was 9'), 'TRANSACTION_REJECTED'],
+  ['lost', rejection('in other words', { refusal: 'VERSION_CONFLICT' }), 'TRANSACTION_REJECTED'],
+  ['lost', rejection('EXPIRED: so says only the text', { refusal: 'QUOTA_EXCEEDED' }), 'NOT_HELD'],
   ['down', QUOTA, 'TRANSACTION_REJECTED'],
 ])('[API32] after a try that is %s, "%s" is reported as %s', async (first, second, code) => {
   const [urls, bytes] = [[await answering(first), await answering(second)], await signed()]
