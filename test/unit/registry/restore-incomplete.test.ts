@@ -2,7 +2,7 @@ import type { Instant, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { describe, expect, test } from 'vitest'
-import { A, B, C, foundedCluster, RegistryUnderTest, token } from './fixture.ts'
+import { A, B, C, foundedCluster, outcomeOf, REQUEST, RegistryUnderTest, token } from './fixture.ts'
 import { restored } from './restored.ts'
 
 const OWN = { kind: 'own' } as const
@@ -13,6 +13,15 @@ test('[RG13] a long reason of a freeze keeps its beginning, and the advice', () 
   const text = whyStill({ ...state, registry: frozen }, now as Instant)
   expect(text).toMatch(/^ann: why .*raise-generation c1$/)
   expect(text).toHaveLength(LIMITS.whyCharacters)
+})
+
+test('[RG13, EL6] a frozen empty registry does not call a claimant unelectable', () => {
+  const claim = foundedCluster().claimOf(B, { kind: 'refused' })
+  const cluster = new RegistryUnderTest()
+  cluster.create()
+  cluster.operator({ act: 'freeze' })
+  const step = cluster.send({ kind: 'claim', from: REQUEST, claim, resignation: null })
+  expect(outcomeOf(step)).toMatchObject({ code: 'CLUSTER_FROZEN' })
 })
 
 describe('accept-incomplete-restore', () => {

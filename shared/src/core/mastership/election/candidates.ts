@@ -33,9 +33,12 @@ export function hasWholeLog(state: ElectionState): boolean {
 /** EL6: the arbiter refused this node because its log had been longer, and nothing has changed since. */
 function isRefused(state: ElectionState): boolean {
   const { unelectable, log } = state
+  if (unelectable === null) return false
+  const known = registry(state)
   return (
-    unelectable !== null &&
-    unelectable.version === registry(state)?.version &&
+    // RG8: a restored registry uses version numbers again.
+    unelectable.generation === known?.token.generation &&
+    unelectable.version === known.version &&
     unelectable.durableIndex === log.durableIndex &&
     unelectable.complete === log.complete
   )

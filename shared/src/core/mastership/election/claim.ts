@@ -145,7 +145,7 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
       retry(step, Math.max(RETRY_MIN_MS, Math.min(asked, config.masterTtlMs)) as Ms)
       return
     case 'NOT_ELECTABLE': {
-      const version = registry(step.state)?.version
+      const known = registry(step.state)
       if (role.why.kind === 'lost') {
         // RG6: the missing condition may be met later, or an operator may waive it. Other clusters report what they hear of this one only
         // now and then, so claiming more often would only fill the event log.
@@ -153,12 +153,12 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
         retry(step, Math.max(least, Math.min(outcome.retryAfterMs ?? most, most)) as Ms)
         return
       }
-      if (version === undefined || outcome.retryAfterMs !== null) {
+      if (known === null || outcome.retryAfterMs !== null) {
         // RG9: a master that resigned on an order is granted a new epoch once the successor that it waited for is no longer heard.
         retry(step, (outcome.retryAfterMs ?? config.masterTtlMs) as Ms)
         return
       }
-      setState(step, { unelectable: { version, ...role.log } })
+      setState(step, { unelectable: { generation: known.token.generation, version: known.version, ...role.log } })
       become(step, { kind: 'suspecting', why: role.why, runAt: step.now }, outcome.why)
       return
     }

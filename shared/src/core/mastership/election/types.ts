@@ -265,6 +265,7 @@ export interface ElectionState {
   readonly earlierChallenges: readonly string[]
   /** The arbiter refused this node as NOT_ELECTABLE. It does not run for election again until the registry or its log differs from this. */
   readonly unelectable: {
+    readonly generation: Generation
     readonly version: Version
     readonly durableIndex: LogIndex
     readonly complete: boolean

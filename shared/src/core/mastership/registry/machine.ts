@@ -76,7 +76,7 @@ export const TRANSITIONS: {
     sessionOpened: openSession,
     sessionClosed: closeSession,
     report: hearReport,
-    claim: refuseRequest,
+    claim: unlessStill(refuseRequest),
     reshape: refuseRequest,
     confirm: refuseRequest,
     recovered: refuseRequest,
@@ -130,10 +130,12 @@ export function registryStep(state: RegistryState, input: RegistryInput, context
 }
 
 /** RG8: refuses requests about the mastership while the registry is frozen or being restored. */
-function unlessStill<Name extends Request['kind']>(decide: Cell<'founded', Name>): Cell<'founded', Name> {
+function unlessStill<State extends InStatus<'unfounded' | 'founded'>, Asked extends Request>(
+  decide: (state: State, input: Asked, context: RegistryContext) => RegistryStep,
+): typeof decide {
   return (state, input, context) => {
     const still = frozenRefusal(state.registry)
-    return still === null ? decide(state, input, context) : refuse(state, input as Request, still)
+    return still === null ? decide(state, input, context) : refuse(state, input, still)
   }
 }
 
