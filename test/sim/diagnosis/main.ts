@@ -1,4 +1,4 @@
-/** Judges the diagnosis: `node test/sim/diagnosis/main.ts [--first 1] [--seeds 100] [--mutants]`. */
+/** Judges the diagnosis: `node test/sim/diagnosis/main.ts [--first 1] [--seeds 200] [--mutants]`. */
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -9,7 +9,7 @@ import { DIAGNOSIS_MUTANTS } from '../mutants/diagnosis-mutants.ts'
 import { judgeSeed } from './judge.ts'
 
 const { mode, first, seed, seeds: count } = readArguments(process.argv.slice(2))
-const seeds = mode === 'replay' ? [seed] : Array.from({ length: count ?? 100 }, (_, at) => first + at)
+const seeds = mode === 'replay' ? [seed] : Array.from({ length: count ?? 200 }, (_, at) => first + at)
 const failures = await (mode === 'mutants' ? runMutants() : runSeeds())
 process.exitCode = failures === 0 ? 0 : 1
 

@@ -137,7 +137,7 @@ test('[DG2, RG13] an empty registry does not hide what the nodes of its cluster 
 
 test('[DG2, RG8] an old copy of the registry gives its version and its freeze, and the nodes say who leads', () => {
   const master = { node: 'c1-n2', epoch: 2, since: null }
-  const member = overviewOf({ c1: { source: 'member', master } }, { node: 'c1-n2' })
+  const member = overviewOf({ c1: { source: 'member', master, version: 1 } }, { node: 'c1-n2' })
   const mergedWith = (frozen: string | null) =>
     mergeOverviews([overviewOf({ c1: { frozen, version: 1 } }), member]).clusters[0]
   expect(mergedWith('restored')).toMatchObject({ version: 1, frozen: 'restored', master })

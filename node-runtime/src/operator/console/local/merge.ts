@@ -127,8 +127,11 @@ function mergeDialers(seen: readonly Overview[]): Pick<Overview, 'dialers'> {
 /** RG8: a frozen registry may be an old copy. Its nodes then know who leads, and operations still name the version of the registry. */
 function bestOf(all: readonly ClusterFacts[]): ClusterFacts {
   const [best, ...others] = all.toSorted(byKnowledge) as [ClusterFacts, ...ClusterFacts[]]
-  const { source, frozen, version } = best
-  const later = others.find((one) => one.source === 'member' && (one.version ?? 0) > (version ?? Infinity))
+  const { source, frozen, version, master } = best
+  // A freeze raises the version of the old copy too.
+  const isLater = (one: ClusterFacts) =>
+    (one.master?.epoch ?? 0) > (master?.epoch ?? Infinity) || (one.version ?? 0) > (version ?? Infinity)
+  const later = others.find((one) => one.source === 'member' && isLater(one))
   return source === 'control-plane' && frozen !== null && later !== undefined ? { ...later, frozen, version } : best
 }
 
