@@ -136,10 +136,7 @@ export class Edge {
       memory?.view && { view: { ...memory.view, generation: 1e6 as Generation } }
     const highest = memory?.hearsay ?? credential
     const grant = highest && (openCredential(highest)?.grant ?? null)
-    const isEmpty = this.#ends.get(session)!.state.registry.status === 'unfounded'
-    const named = new Set(
-      [...(memory?.view?.members ?? []), ...(grant && isEmpty ? [grant] : [])].map((one) => one.node),
-    )
+    const named = new Set([...(memory?.view?.members ?? []), ...(grant ? [grant] : [])].map((one) => one.node))
     const shown = {
       grant,
       reshape: reshape && payloadIn<Reshape>(reshape),

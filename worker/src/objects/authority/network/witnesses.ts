@@ -99,7 +99,7 @@ export class Witnesses {
 /** Never resolves (RFC 6761). The node's first session replaces it. */
 const NO_ADDRESS = 'unknown.invalid:1'
 
-/** RG13: the nodes that the registry lacks. An empty one needs the master, also from a node that has stored no view: its certificate comes with the grant. */
+/** RG13: the nodes that the registry lacks. It needs the master also from a node that has stored no view: its certificate comes with the grant. */
 function namedBy(
   registry: Registry,
   listed: readonly ListedNode[],
@@ -107,8 +107,7 @@ function namedBy(
   credential: Credential | null,
 ) {
   const unknown = listed.filter(({ node }) => nodeKeys(registry)(node) === undefined)
-  if (grant === null || credential === null || registry.status !== 'unfounded' || registry.members.has(grant.node))
-    return unknown
+  if (grant === null || credential === null || nodeKeys(registry)(grant.node) !== undefined) return unknown
   const said = { peerAddress: NO_ADDRESS, apiAddress: NO_ADDRESS, priority: 0, noFailover: false }
   const master = { ...said, node: grant.node, certificate: credential.certificate }
   return unknown.some(({ node }) => node === grant.node) ? unknown : [...unknown, master]
