@@ -482,7 +482,7 @@ export type PeerMessage =
   | VotesSeen
   | DeliveryMessage
   | ({ readonly t: 'copy' } & CopyEnd)
-  /** SG15: from a master, before it logs a signature: the engine's request, and its answer to the vote before, which may be empty. */
+  /** SG15: from a master, before it logs a signature: the engine's request, and its answer to the vote before. Also from any node to a new master. Each may be empty. */
   | { readonly t: 'voteAsked'; readonly request: Uint8Array; readonly answered: Uint8Array }
   /** SP4: from a master, every second while a follower is late: the ms that each takes to acknowledge the log. */
   | { readonly t: 'ackTimes'; readonly times: readonly (readonly [NodeId, number])[] }
