@@ -200,6 +200,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     off(REPAIR, 'wallClock - repairedAt() < ONCE_IN_MS'),
   ),
   defect(
+    'repair-without-arbiter',
+    'a standby restarts for a repair while no arbiter could let it follow again',
+    sceneSpec('wrongInOutage'),
+    off(REPAIR, '!couldFollowAgain(state)'),
+  ),
+  defect(
     'repair-in-one-member',
     'a standby copies a state that only its master has certified',
     sceneSpec('wrongAlone'),

@@ -125,6 +125,17 @@ export const SCENES = {
       forbid(play, 'GU8 a node repairs itself once a day', 25_000, () => repaired.length > 1)
     },
   },
+  wrongInOutage: {
+    title: '[GU8, RG2] without an arbiter, a standby with a wrong result goes on holding the log for its master',
+    network: [2, 2],
+    play(play) {
+      playRepairs(play)
+      play.world.cutEdge()
+      miscount(play, [play.standby])
+      play.run(23_000)
+      play.demandVote('GU8 the master goes on', 5_000)
+    },
+  },
   wrongMaster: {
     title: '[GU8] a master with a wrong result is replaced, and then repairs itself',
     network: [4, 2],

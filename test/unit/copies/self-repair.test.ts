@@ -68,7 +68,7 @@ async function wrongNode({ hasArbiter = true, aheadMin = 100, alter }: Scene = {
     new StateTaker(next, questions, { copies, restart })
     return next.alerts.reasons().find(({ code }) => code === 'state-repaired')?.why
   }
-  return { node, taker, dataFolder, copy, startAgain }
+  return { node, taker, dataFolder, restart, copy, startAgain }
 }
 
 test('[GU8, RT10] the evidence of a repair is to be deleted only while its blocks have a lasting copy', async () => {
@@ -104,11 +104,11 @@ test('[GU8] the wait for the next repair ends when the module is replaced', asyn
 })
 
 test.each([
-  ['waits while it lacks few blocks', 100, 0, false],
-  ['repairs itself when it is far behind', 2, 0, true],
-  ['does not repair itself twice a day by falling behind', 2, 1, false],
-])('[GU8, LE20] without its arbiter, a node with a wrong result %s', async (_, aheadMin, repairs, isTaking) => {
-  const { node, taker, dataFolder } = await wrongNode({ hasArbiter: false, aheadMin })
+  ['repairs itself', true, 0, true],
+  ['waits for its arbiter', false, 0, false],
+  ['does not repair itself twice a day', true, 1, false],
+])('[GU8, LE20] a node with a wrong result that is far behind %s', async (_, hasArbiter, repairs, isTaking) => {
+  const { node, taker, dataFolder } = await wrongNode({ hasArbiter, aheadMin: 2 })
   if (repairs > 0) writeFileSync(join(dataFolder, 'repaired'), '')
   vi.useFakeTimers()
   node.jobs.start()
@@ -116,6 +116,20 @@ test.each([
   const asks = taker.isTaking
   vi.useRealTimers()
   expect(asks).toBe(isTaking)
+})
+
+test('[GU8, RG2] a node that loses its arbiter during a repair does not restart', async () => {
+  const { node, dataFolder, restart } = await wrongNode({
+    alter: (page) => {
+      Object.assign(node.state().election.authority, { linkUp: false })
+      return page
+    },
+  })
+  const warn = vi.spyOn(node.log, 'warn')
+  node.jobs.start()
+  await vi.waitUntil(() => warn.mock.calls.length + restart.mock.calls.length, { timeout: 10_000, interval: 10 })
+  expect([restart.mock.calls, usableAsides(dataFolder)]).toEqual([[], []])
+  expect(warn.mock.lastCall?.[1]).toContain('the arbiter was lost')
 })
 
 test.each<[string, Alter | undefined, number, RegExp]>([

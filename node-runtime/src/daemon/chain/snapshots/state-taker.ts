@@ -28,7 +28,7 @@ import { createStateTree, hashKey, type StateTree, stateRoot, topRow } from '@ba
 import { storedMembers } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
-import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
+import { couldFollowAgain, selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { isGivenUp, isLeading } from '@baton/shared/core/node/state'
 import { peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { openHeader } from '../../../api/open-header.ts'
@@ -112,13 +112,9 @@ export class StateTaker {
     const { state, clock, config } = this.#node
     const differsAgain = this.#differsAgain()
     const moment = { now: clock.now(), wallClock: clock.wallNow() }
-    const isFarBehind = beyondMin >= 0 && beyondMin >= this.#cost()
-    const lastRepair = () => repairedAt(config.dataFolder)
-    const isRepair = !differsAgain && selfRepair(state(), moment, lastRepair, isFarBehind) === 'now'
+    const isRepair = !differsAgain && selfRepair(state(), moment, () => repairedAt(config.dataFolder)) === 'now'
     const isOnlyWay = isStranded || differsAgain || isRepair
-    // GU8: for a node with a wrong result, every copy is a repair.
-    const isWrong = state().results.differing?.ofResultSince !== undefined
-    const isWorthTaking = isOnlyWay || (isFarBehind && !isWrong && this.#copies.mayGiveUpBlocks)
+    const isWorthTaking = isOnlyWay || (beyondMin >= 0 && beyondMin >= this.#cost() && this.#copies.mayGiveUpBlocks)
     const isDue = isWorthTaking && !mayHaveToRecover(this.#node.state().election)
     if (!isDue) this.#node.work.note('snapshot', null)
     if (!isDue) this.#askedAt = null
@@ -171,6 +167,8 @@ export class StateTaker {
     const state = this.#node.state()
     // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
     if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
+    // GU8: a node with a wrong result does not get round that rule by falling behind.
+    if (state.results.differing?.ofResultSince !== undefined) return 0
     return Math.max(0, ...this.#heights().values(), state.log.catchUp?.target ?? 0) - state.chain.tip.height
   }
 
@@ -208,6 +206,7 @@ export class StateTaker {
       file.close()
       file = null
       if (jobs.isStopped) return false
+      if (isRepair && !couldFollowAgain(state())) throw new Error('the arbiter was lost during the repair')
       if (isRepair) keepDatabaseAside(folder, new Date(), true)
       // What the peers keep may have changed meanwhile.
       else if (this.#mustKeepBlocks(isStranded)) this.#keepOwnBlocks()

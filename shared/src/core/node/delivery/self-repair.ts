@@ -11,21 +11,21 @@ const WAIT_MS = 20_000
 /** The copy skips the disputed block, so a wrong program becomes electable again this often. */
 const ONCE_IN_MS = 86_400_000
 
-/**
- * @param repairedAt when this node last did so, by the wall clock
- * @param isFarBehind any other node would copy a state by now (LE20), so this one waits no longer for its arbiter or its master
- */
+/** After a repair the node restarts, and follows again only on the word of its arbiter (RG2). Until then, a master that needs it does not vote. */
+export function couldFollowAgain({ election }: NodeState): boolean {
+  return election.authority.linkUp && election.view?.frozen === null
+}
+
+/** @param repairedAt when this node last did so, by the wall clock */
 export function selfRepair(
   state: NodeState,
   { now, wallClock }: DatedMoment,
   repairedAt: () => number,
-  isFarBehind = false,
 ): 'no' | 'soon' | 'now' {
   const { results, election, config } = state
   const { differing } = results
   if (differing?.ofResultSince === undefined) return 'no'
-  const isCalm = election.authority.linkUp && election.view?.frozen === null && hearsMaster(election, now)
-  if (election.own === null || !(isCalm || isFarBehind)) return 'no'
+  if (election.own === null || !couldFollowAgain(state) || !hearsMaster(election, now)) return 'no'
   // Alone, a member's certificate is only the word of its master.
   if (votersNow(state).every((voter) => voter === config.election.cluster)) return 'no'
   // A member adopts no result that none of its own nodes has computed.
