@@ -62,6 +62,18 @@ test('[SP3] a move under another token, or to a node that the master cannot add 
   expect([move(cluster, B, token(0)).write, move(cluster, C).write]).toEqual([[], []])
 })
 
+test.each([
+  ['begins with a switch to the standby, if only that has a link with it', [B], [B], B],
+  ['waits, if the master has a link with it', [B, C], [A, B], undefined],
+])('[SP2] a move to a restarted node %s', (_, ofMaster, ofRestarted, first) => {
+  const cluster = foundedCluster()
+  cluster.report(A, { links: ofMaster, stranded: true })
+  cluster.report(B, { links: [A, C] })
+  cluster.report(C, { links: ofRestarted, restarted: true })
+  move(cluster, C)
+  expect(cluster.registry.switchover?.to).toBe(first)
+})
+
 test('[SP3] a standby alone cannot report a cut', () => {
   const cluster = foundedCluster()
   cluster.report(A)

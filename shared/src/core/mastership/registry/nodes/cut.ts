@@ -49,8 +49,9 @@ export function successorsOf(
   const addable = linksOf(master).links?.filter((node) => !syncSet.includes(node)) ?? []
   const near = [...able(currentStandbys, syncSet), ...able(currentStandbys, addable)]
   const firstOf = new Map(near.map((node) => [node, node]))
-  // A restarted node becomes current when it follows a master.
-  const others = able(electableStandbys, [...members.keys()])
+  // A restarted node becomes current when it follows a master. If it can follow this one, a switch would only pass the mastership back and forth.
+  const unlinked = [...members.keys()].filter((node) => !areLinked(linksOf(master), linksOf(node)))
+  const others = able(electableStandbys, unlinked)
   // A map also visits what is added while it is walked.
   for (const [node, first] of firstOf) {
     for (const other of others)
