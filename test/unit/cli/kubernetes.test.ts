@@ -156,6 +156,22 @@ test('a control plane shares no host with a node, and does not leave its registr
   expect(() => controlPlaneManifests(source, placement)).toThrow(/would start without them/)
 })
 
+test('[RG14] a full disk fails no probe that restarts the control plane', () => {
+  const folder = join(root, 'probed')
+  put(join(folder, 'genesis.json'), readFileSync(join(root, 'net/genesis.json')))
+  put(join(folder, 'key.json'), '{}')
+  const source = { folder, image: 'i', keyFile: join(folder, 'key.json'), tls: null, clientAddressHeader: null }
+  const manifests = controlPlaneManifests(source, {
+    ...DEFAULTS,
+    zones: new Map(),
+    storageClass: null,
+    authorityCa: null,
+  })
+  const set = manifests.find(({ kind }) => kind === 'StatefulSet')
+  for (const probe of ['startupProbe', 'livenessProbe'])
+    expect(set).toHaveProperty(`spec.template.spec.containers.0.${probe}.httpGet.path`, '/healthz?live')
+})
+
 test('an archive gets a volume of its own', () => {
   const { find } = written(['1e3'])
   const { volumes, containers } = find('StatefulSet', 'baton-1e3').spec.template.spec

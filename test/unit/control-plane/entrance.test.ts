@@ -40,6 +40,7 @@ test('[RG14] while no decision can be stored, /healthz fails, and a failed reque
   expect(await statuses()).toEqual([200, 500, 200])
   disk.cannotStore = true
   expect(await statuses()).toEqual([507, 507, 200])
+  expect((await ask('/healthz?live')).status).toBe(200)
   expect((await ask('/fails')).body).toMatchObject({ error: 'STORAGE_FULL', message: expect.stringContaining('disk') })
 })
 

@@ -23,6 +23,9 @@ import { entranceFiles } from '../../platform/sockets/open-files.ts'
 import { watchSilence } from '../../platform/sockets/silent-socket.ts'
 import { type Forwarded, Forwarder } from './forwarder.ts'
 
+/** For a probe that restarts the process. It ignores a full disk: a restart frees nothing, and gives up the space that the journals own. */
+export const LIVE_PATH = '/healthz?live'
+
 export interface EntranceOptions {
   readonly listen: Address
   /** Port of workerd on the loopback interface. */
@@ -98,7 +101,7 @@ export async function openEntrance(options: EntranceOptions): Promise<Server> {
       const path = prepare(response.req, clientAddressHeader)
       const cause = options.disk?.cannotStore ? DISK_FULL : undefined
       // RG14: a proxy then moves to the spare.
-      if (cause !== undefined && path.split('?')[0] === '/healthz') throw cause
+      if (cause !== undefined && path !== LIVE_PATH && path.split('?')[0] === '/healthz') throw cause
       await forwarder.forward(response, { path, cause, ...(await read()) })
     } catch (error) {
       refuse(response, error instanceof BatonError ? error : UNAVAILABLE)

@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { readSecret } from '../../setup/identity/key-file.ts'
+import { LIVE_PATH } from '../control-plane/entrance.ts'
 import { readControlPlane } from '../control-plane/folder.ts'
 import { CHANGES_FILE, GENESIS_FILE, SITE_FILE } from '../control-plane/worker-modules.ts'
 import { OF_NODES } from './labels.ts'
@@ -48,7 +49,7 @@ export function controlPlaneManifests(source: ControlPlaneSource, placement: Pla
     ...(clientAddressHeader === null ? [] : [`--client-address-header=${clientAddressHeader}`]),
   ]
   const healthy = {
-    httpGet: { path: '/healthz', port: 'http', scheme: tls === null ? 'HTTP' : 'HTTPS' },
+    httpGet: { path: LIVE_PATH, port: 'http', scheme: tls === null ? 'HTTP' : 'HTTPS' },
     timeoutSeconds: 5,
   }
   const workload = {
