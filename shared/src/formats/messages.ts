@@ -39,7 +39,7 @@ function readReason(text: string): Reason {
 
 /** `rest` is the text after code and action. */
 export function readRefusal(text: string): Reason & { readonly rest: string } {
-  const [head, refusal, action] = /^(?:([A-Z][A-Z\d_]*): )?(?:action (\d+): )?/.exec(text)!
+  const [head, refusal, action] = /^(?:([A-Z][A-Z\d_]*): )?(?:action (\d{1,9}): )?/.exec(text)!
   const mayBeExecuted =
     /^EXPIRED: its last height was \d+(?:, the next block has \d+)?\. It may have been executed/.test(text)
   const known = { ...(refusal && { refusal }), ...(action && { action: Number(action) }) }

@@ -1,6 +1,7 @@
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { toHex } from '@baton/shared/base/crypto/bytes'
 import { LIMITS } from '@baton/shared/base/limits'
+import { readRefusal } from '@baton/shared/formats/messages'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import { decodePeer, encodePeerAs, peerCodec } from '@baton/shared/wire/peer-codec'
@@ -43,6 +44,9 @@ test('[API32, PV2] the reason of a refusal travels as fields, and with a release
   }
   through(10, 'EXPIRED: action 1: a key (at height 3)', {})
   through(10, 'any words', { refusal: 'EXPIRED', action: 2, height: 7, mayBeExecuted: true, lacksResult: true })
+  // A module may begin its sentence with the text of a user.
+  const { rest: _, ...ofUser } = readRefusal(`TAKEN: action ${'9'.repeat(20)}: is taken`)
+  through(10, 'any words', ofUser)
   through(9, 'VERSION_CONFLICT: action 2: a key (at height 3)', { refusal: 'VERSION_CONFLICT', action: 2, height: 7 })
   through(9, 'id was executed at height 1, and this node does not have the result', { lacksResult: true, height: 7 })
 })
