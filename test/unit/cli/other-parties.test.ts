@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { signStatement } from '@baton/shared/trust/statements'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
+import { inventoryOf } from '../../../node-runtime/src/cli/operate/known-sources.ts'
+import { Surveyor, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { serve } from '../../support/connections/serve.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -28,8 +29,9 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 /** A node that names `nodes`, and notes the tokens that it gets. */
 async function node(name: string, nodes: Record<string, string> = {}, status: object = {}) {
-  const tokens = new Set<string | undefined>()
+  const [tokens, sockets] = [new Set<string | undefined>(), new Set<{ readonly closed: boolean }>()]
   const address = await serve((request, response) => {
+    sockets.add(request.socket)
     tokens.add(request.headers.authorization)
     const named = Object.entries(nodes).map(([one, apiAddress]) => ({
       cluster: one.slice(0, 2),
@@ -44,7 +46,7 @@ async function node(name: string, nodes: Record<string, string> = {}, status: ob
     }
     response.end(JSON.stringify(answers[request.url!] ?? {}))
   })
-  return { address, tokens }
+  return { address, tokens, isConnected: () => [...sockets].some(({ closed }) => !closed) }
 }
 
 function expectInert(text: string): void {
@@ -73,6 +75,32 @@ describe('a survey of the network', () => {
     const rival = await node('c2-n1', { 'c2-n2': second.address })
     await withToken()({ urls: [] }, [rival.address])
     expect([...rival.tokens, ...second.tokens]).toEqual([undefined, undefined])
+  })
+
+  test('[RT10] the inventory of a recovery is of its own network, also if BATON_URL names a node of another one', async () => {
+    const own = await node('c1-n1', {}, { network: 'trade', height: 900 })
+    vi.stubEnv('BATON_URL', (await node('c1-n1', {}, { network: 'rehearsal' })).address)
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const state = { network: 'trade', members: [{ apiAddress: own.address }] }
+    const arbiter = { status: async () => ({ state }), overview: async () => null }
+    expect((await inventoryOf(arbiter as never, 'c1')).tips).toEqual([{ cluster: 'c1', node: 'c1-n1', height: 900 }])
+  })
+
+  test('[LM10] keeps nothing for an address that is no longer named', async () => {
+    const [first, second] = [await node('c2-n1'), await node('c2-n1')]
+    const named = { 'c2-n1': first.address }
+    const surveyor = new Surveyor({ urls: [(await node('c1-n1', named)).address] })
+    onTestFinished(() => surveyor.close())
+    await surveyor.survey()
+    named['c2-n1'] = second.address
+    await surveyor.survey()
+    await expect.poll(() => [first.isConnected(), second.isConnected()], { timeout: 500 }).toEqual([false, true])
+  })
+
+  test('[MJ1] asks the named nodes with TLS if it begins at an arbiter node with TLS', async () => {
+    const own = await node('c1-n1', { 'c1-n2': (await node('c1-n2')).address })
+    const { nodes } = await surveyOnce({ urls: [own.address] }, [`https://${own.address}`])
+    expect(nodes.at(-1)?.url).toMatch(/^https:/)
   })
 
   test('[LM10] a rival can neither flood it with names, nor end it with a wrong answer, nor speak for a given node', async () => {

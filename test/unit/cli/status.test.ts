@@ -102,6 +102,18 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toMatch(/^c1 votes in its chain\..*\nc1-n2 reports a problem\..*\nTo do: /)
   })
 
+  it('[SG8] names an asked node of another network, and fails if that validator does not vote', async () => {
+    const voting = { state: 'held-back', why: 'its engine is behind', chain: null }
+    const engine = { kind: 'cometbft', problem: voting.why, chain: null }
+    services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
+    services[1]!.status = () => statusOf('c9-n1', { network: 'hub', engine, voting } as never)
+    const both = `${url(0)},${url(1)}`
+    const { status, stdout } = await runBaton(['status', '--url', both])
+    expect(status).toBe(78)
+    expect(stdout).toContain(`c9-n1 is of another network, hub. To see that one: baton status --url ${url(1)}`)
+    expect(stdout).toContain('NOT VOTING: c9')
+  })
+
   it('finds the node of this host by its configuration', async () => {
     const lines = [
       'node = "c1-n1"',

@@ -2,7 +2,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { noAnswerFrom } from '../../operator/status/ask-node.ts'
 import { startOf } from '../../operator/status/start.ts'
 import { loadSilentHost, Surveyor } from '../../operator/status/survey.ts'
-import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
+import { type View, viewNetwork, viewNodes, withForeign } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import type { Options } from './commands.ts'
@@ -21,7 +21,7 @@ export async function status({ url, json = false, watch = false, check = false }
   const surveyor = new Surveyor({ ...start, onlyGiven })
   const look = async () => {
     const survey = await surveyor.survey()
-    return onlyGiven ? viewNodes(survey, json) : viewNetwork(survey, start, json)
+    return withForeign(onlyGiven ? viewNodes(survey, json) : viewNetwork(survey, start, json), survey, json)
   }
   if (watch) return follow(look, json)
   const { lines, silent, absent, diagnosis } = await look().finally(() => surveyor.close())

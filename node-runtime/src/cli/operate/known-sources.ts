@@ -29,10 +29,11 @@ export interface Inventory {
 }
 
 async function survey(client: AuthorityClient, cluster: string): Promise<readonly Surveyed[]> {
-  const urls = (await client.status(cluster)).state?.members.map(({ apiAddress }) => apiAddress) ?? []
+  const { state } = await client.status(cluster)
+  const urls = state?.members.map(({ apiAddress }) => apiAddress) ?? []
   // The arbiter has named these addresses, so only those that the operator has given get a token.
   const given = process.env.BATON_URL ? nodeUrls(undefined) : []
-  return surveyOnce({ urls: given }, urls).then(
+  return surveyOnce({ urls: given, network: state?.network }, urls).then(
     (survey) => survey.nodes,
     () => [],
   )

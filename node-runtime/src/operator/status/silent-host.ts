@@ -5,15 +5,13 @@ import { formatAddress, isLoopback, parseAddress } from '../../platform/sockets/
 import { readGenesis } from '../../setup/config/genesis-file.ts'
 import { blockersOf, hasProcess } from './blockers.ts'
 import type { OwnNode } from './own-node.ts'
-import type { Survey, Surveyed } from './survey.ts'
+import type { Found, Surveyed } from './survey.ts'
 
 export { nameLookups } from '../../platform/program/name-lookups.ts'
 
 const SEARCH_MS = 2_000
 const PROBE_MS = 500
 const GUESSES_MAX = 16
-
-type Found = Omit<Survey, 'overview'>
 
 /** The masters that the control plane knows. Without it, the hosts of the configured peers, which may have their API at the same port. */
 export async function addressesElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {

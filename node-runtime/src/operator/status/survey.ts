@@ -45,9 +45,13 @@ export interface Survey {
   readonly asked: readonly Told[]
   /** By cluster and name, without those of former members. */
   readonly nodes: readonly Surveyed[]
+  /** Those of `asked` that answer for another network. `nodes` and `overview` lack them. */
+  readonly foreign: readonly Told[]
   /** All that was found, for `diagnose`. */
   readonly overview: Overview
 }
+
+export type Found = Pick<Survey, 'asked' | 'nodes'>
 
 export interface SurveyOptions {
   /** The addresses that the operator has given. API12: only these, and the nodes that they name for their member, get the token. */
@@ -74,6 +78,9 @@ const ROUNDS_MAX = 4
 /** What a survey knows of a node before it has heard what the others say. */
 type Asked = Omit<Surveyed, 'site' | 'linked'>
 
+/** Of an address: its connections, the last survey that has asked it, the request that is on its way, and its last answer. */
+type Line = { readonly endpoint: Endpoint; turn: number; asking?: Promise<Told> | undefined; last?: Told }
+
 /** @param reported addresses that the operator has not given */
 export async function surveyOnce(options: SurveyOptions, reported: readonly string[] = []): Promise<Survey> {
   const surveyor = new Surveyor(options)
@@ -85,11 +92,11 @@ export class Surveyor {
   readonly #options: SurveyOptions
   readonly #tls: ClientTls | undefined
   /** `https://` or empty: nodes state their addresses without one. */
-  readonly #scheme: string
+  #scheme = ''
   /** From earlier surveys too, so that a lost node does not vanish from the next one. */
   readonly #named = new Map<string, Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>>()
-  /** By address: its connections, the request that is on its way, and its last answer. */
-  readonly #lines = new Map<string, { endpoint: Endpoint; asking?: Promise<Told> | undefined; last?: Told }>()
+  readonly #lines = new Map<string, Line>()
+  #turn = 0
   #network: string | undefined
   #hearsayLeft = HEARSAY_MAX
 
@@ -98,28 +105,34 @@ export class Surveyor {
     this.token = new ApiToken(credentials, urls)
     this.#options = options
     this.#tls = credentials.tls
-    this.#scheme = urls.some((url) => url.startsWith('https://')) ? 'https://' : ''
     this.#network = options.network
   }
 
   /** @param reported addresses that the operator has not given @param central the overview of the control plane, if it gives one */
   async survey(reported: readonly string[] = [], central: Promise<Overview | null> | null = null): Promise<Survey> {
     const { urls, own = [] } = this.#options
-    let found = await this.#askAll([...new Set([...urls, ...reported])], central)
+    const turn = ++this.#turn
+    const first = [...new Set([...urls, ...reported])]
+    if (first.some((url) => url.startsWith('https://'))) this.#scheme = 'https://'
+    let found = await this.#askAll(first, central)
     if (own.length > 0 && isAlone(found.nodes, own)) {
       const others = await (await loadSilentHost()).addressesElsewhere(own)
       if (others.length > 0) found = { ...found, nodes: (await this.#askAll(others, central)).nodes }
     }
     const isSilent = ({ url, answer }: Told) => answer === null && own.some((one) => one.url === url)
     if (found.asked.some(isSilent)) found = await (await loadSilentHost()).withEvidenceOfHost(found, own)
-    return { ...found, overview: overviewOfSurvey(found.nodes, await central) }
+    // LM10: a member can name new addresses for ever.
+    for (const [key, line] of this.#lines)
+      if (line.turn < turn && line.asking === undefined && this.#lines.delete(key)) await line.endpoint.close()
+    const foreign = found.asked.filter(({ answer }) => answer !== null && answer.status.network !== this.#network)
+    return { ...found, foreign, overview: overviewOfSurvey(found.nodes, await central) }
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#lines.values()].map(({ endpoint }) => endpoint.close()))
   }
 
-  async #askAll(urls: readonly string[], central: Promise<Overview | null> | null): Promise<Omit<Survey, 'overview'>> {
+  async #askAll(urls: readonly string[], central: Promise<Overview | null> | null): Promise<Found> {
     const { onlyGiven = false, nodesMax = Number.POSITIVE_INFINITY } = this.#options
     const wereSilent = new Set([...this.#lines.values()].flatMap(({ last }) => (last?.answer === null ? last.url : [])))
     this.#hearsayLeft = HEARSAY_MAX
@@ -205,7 +218,8 @@ export class Surveyor {
   async #ask(url: string, probe?: () => Promise<string | null>): Promise<Told> {
     // A node may get the token later, when a given one names it.
     const key = `${url} ${this.token.for(url) !== undefined}`
-    const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#tls) }
+    const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#tls), turn: 0 }
+    line.turn = this.#turn
     this.#lines.set(key, line)
     const { last } = line
     const ask = async (): Promise<Told> => {

@@ -33,6 +33,8 @@ import { networkTable, nodeTable, problemLines } from './render.ts'
 import type { Start } from './start.ts'
 import type { Survey } from './survey.ts'
 
+type Shown = Omit<Survey, 'foreign'>
+
 export interface View {
   readonly lines: readonly string[]
   /** Nodes whose silence is an error. */
@@ -42,8 +44,20 @@ export interface View {
   readonly diagnosis: Diagnosis
 }
 
+/** A host can have nodes of several networks. The view shows one, but must not hide that a validator of another one does not vote. */
+export function withForeign(view: View, { foreign }: Survey, json: boolean): View {
+  const others = foreign.map(({ url, answer }) => {
+    const { node, cluster, network, voting } = answer!.status
+    const votings = voting ? { [cluster]: voting } : {}
+    const line = `${node} is of another network, ${network}. To see that one: baton status --url ${url}`
+    return { lines: ['', line, ...votingLines(votings)], absent: absentOf(votings, [{ cluster }]) }
+  })
+  const lines = json ? view.lines : [view, ...others].flatMap(({ lines }) => lines)
+  return { ...view, lines, absent: [...new Set([view, ...others].flatMap(({ absent }) => absent))] }
+}
+
 /** The named nodes only. */
-export function viewNodes({ asked: told, overview }: Survey, json: boolean): View {
+export function viewNodes({ asked: told, overview }: Shown, json: boolean): View {
   const silent = told.filter(({ answer }) => answer === null)
   const statuses = told.flatMap(({ answer }) => answer?.status ?? [])
   const diagnosis = diagnose(overview)
@@ -67,7 +81,7 @@ export function viewNodes({ asked: told, overview }: Survey, json: boolean): Vie
   return { lines, ...found }
 }
 
-export function viewNetwork(survey: Survey, start: Start, json: boolean): View {
+export function viewNetwork(survey: Shown, start: Start, json: boolean): View {
   const { asked, nodes, overview } = survey
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
   const members = membersLines([...statuses, ...asked.flatMap(({ answer }) => answer?.status ?? [])])
@@ -164,7 +178,7 @@ function furtherLines({ problems }: Diagnosis): readonly string[] {
 }
 
 /** One object for each node that was asked. The first one also has the whole network. */
-function networkJson({ asked, nodes }: Survey, diagnosis: Diagnosis): readonly string[] {
+function networkJson({ asked, nodes }: Shown, diagnosis: Diagnosis): readonly string[] {
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
   const voting = votingsIn(diagnosis.overview)
   const network = {
