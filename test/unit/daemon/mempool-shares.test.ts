@@ -137,3 +137,15 @@ test('[LE32] small transactions of ever new keys keep none waiting that fills a 
   }
   expect(large.filter(({ id }) => mempool.get(id))).toEqual([])
 })
+
+test('[LE32] keys that fill every block with one transaction each keep no second transaction of another key waiting', () => {
+  const mempool = emptyMempool()
+  const own = Array.from({ length: 3 }, () => of(STRANGER))
+  for (const signed of own) mempool.add(signed)
+  let keys = 0
+  for (let blocks = 0; blocks < 4 * own.length; blocks++) {
+    while (mempool.size < 20) mempool.add(of(publicKey(100 + keys++)))
+    mempool.remove(mempool.next(2 as Height, 1_000).map(({ id }) => id))
+  }
+  expect(own.filter(({ id }) => mempool.get(id)).length).toBe(0)
+})

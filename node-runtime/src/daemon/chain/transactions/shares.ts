@@ -35,6 +35,8 @@ interface Share {
   end: number
   /** Where a key without waiting transactions starts. */
   newcomers: number
+  /** How many keys have transactions here. */
+  keys: number
 }
 
 interface Sender {
@@ -73,7 +75,7 @@ export class Shares {
     share.bytes += signed.bytes.length
     share.end += cost
     sender.end = place.start + cost
-    sender.waiting++
+    if (sender.waiting++ === 0) share.keys++
     this.#senders.set(key, sender)
     this.#shares.set(share.name, share)
     return place
@@ -89,7 +91,10 @@ export class Shares {
     this.keepTurn(place)
     share.bytes -= place.signed.bytes.length
     if (share.places.size === 0) this.#shares.delete(share.name)
-    if (--sender.waiting === 0) this.#senders.delete(key)
+    if (--sender.waiting > 0) return
+    this.#senders.delete(key)
+    // Otherwise keys that come and go would all start at the same point, before every second transaction of a key.
+    share.newcomers += place.cost / share.keys--
   }
 
   /** Nothing that comes later passes this place. So small transactions of ever new keys cannot keep a large one waiting. */
@@ -132,6 +137,6 @@ export class Shares {
 
   #newShare(name: string): Share {
     const start = this.#shares.size === 0 ? 0 : Math.min(...[...this.#shares.values()].map((share) => share.start))
-    return { name, places: new Set(), sorted: null, bytes: 0, start, end: start, newcomers: 0 }
+    return { name, places: new Set(), sorted: null, bytes: 0, start, end: start, newcomers: 0, keys: 0 }
   }
 }
