@@ -192,6 +192,18 @@ test('[SG14] a token that reports no count gets three unclear logins, whatever r
   expect(again.problem).toBeNull()
 })
 
+test('[SG14] a corrected PIN file ends the wait also on a node that has restarted since its unclear login', async () => {
+  set('refusal', CKR.FUNCTION_FAILED)
+  set('pin', '314158')
+  const module = shimIn(folder)
+  await tested({ module })
+  const restarted = await tested({ module })
+  expect(restarted.problem).toContain('has counted a wrong PIN')
+  set('pin', PIN)
+  await restarted.test()
+  expect([restarted.problem, logins()]).toEqual([null, 2])
+})
+
 test('[SG14] time alone brings no second login with a PIN that has never worked', async () => {
   for (const [file, value] of Object.entries({ flags: 4, refusal: CKR.FUNCTION_FAILED, pin: '314158' }))
     set(file, value)

@@ -44,7 +44,7 @@ export class HsmKey {
   #failure: string | null = 'has not answered yet'
   #speed = { isSlow: false, contrary: 0 }
   #failures = 0
-  /** The PIN of the last login, and whether the token has accepted it since this process began. */
+  /** The PIN that the file had last, and whether the token has accepted it since this process began. */
   #tried: { readonly pin: string; isAccepted: boolean } | null = null
   /** When the next login may follow an unclear one, and whether the token has been away since. */
   #retry = { at: 0, wasAway: false }
@@ -137,9 +137,10 @@ export class HsmKey {
     let unclear: number
     try {
       pin = readText(pinFile).replace(/\r?\n$/, '')
-      if (this.#tried !== null && this.#tried.pin !== pin) {
-        this.#tried = null
-        this.#wrongPins.setUnclear(0)
+      // A file that is being written again is empty for a moment.
+      if (pin !== '' && pin !== this.#tried?.pin) {
+        if (this.#tried !== null) this.#wrongPins.setUnclear(0)
+        this.#tried = { pin, isAccepted: false }
       }
       const known = this.#wrongPins.read(pin)
       if (known.isWrong) return this.#fail(refused)
