@@ -75,12 +75,13 @@ const guarded = {
 
 let isPrepared = false
 /** After a stop, it succeeds at once. */
-const once = actionOf((n) => {
-  if (isPrepared) return
-  isPrepared = true
-  FAULTS.loop(n)
-  isPrepared = false
-})
+const once = (work) =>
+  actionOf((n) => {
+    if (isPrepared) return
+    isPrepared = true
+    work(n)
+    isPrepared = false
+  })
 
 /** Takes so many ms on every host. The seal does not know this clock. */
 function slow(ms) {
@@ -112,7 +113,8 @@ export default {
       actions: {
         lazy,
         guarded,
-        once,
+        once: once(FAULTS.loop),
+        'slow-once': once(slow),
         'deep-read': deepRead,
         ...Object.fromEntries(
           Object.entries({ ...FAULTS, fatal, slow }).map(([name, fault]) => [name, actionOf(fault)]),

@@ -228,6 +228,13 @@ test.each([
   expect((await judged(() => propose(signed(PUT)))).taken).toHaveLength(1)
 })
 
+test('[LE54 LE56] calls that are slow only in the instance that confirms them get no more time in a block', async () => {
+  const { signed, propose } = await master()
+  propose(signed(call('slow-once', 1e9)))
+  const block = [signed(call('slow-once', 150)), signed(call('slow-once', 150))]
+  expect(propose(...block).taken.length).toBeLessThan(2)
+})
+
 test('[LE56] a call that exceeds a limit keeps no other transaction out of its block, nor does the same call later', async () => {
   const { signed, propose } = await master()
   for (const name of ['huge', 'recursion', 'huge']) {

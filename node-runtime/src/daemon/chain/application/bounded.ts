@@ -173,14 +173,14 @@ class TimedBound implements ModuleBound {
       : new Overrun('MODULE_BUSY', `it fails after a call of ${entry} was stopped, so it waits for a new instance`)
   }
 
-  confirm<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result): Result | Overrun {
+  confirm<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result, slow: SlowTimes): Result | Overrun {
     if (this.#third.stoppedIn.size > 0)
       return new Overrun('MODULE_BUSY', 'calls were stopped in both instances for trials, so it waits for a new one')
     // A confirmation needs a timer of its own, so `sliced` begins this work anew.
     if (this.#isShared) return new Overrun('MODULE_BUSY', 'a call before it was stopped')
     this.#isConfirming = true
     try {
-      return this.#alone(callOf(signed), purpose, CONFIRM_MS, run)
+      return this.#alone(callOf(signed), purpose, CONFIRM_MS, run, slow)
     } finally {
       this.#isConfirming = false
     }

@@ -189,7 +189,7 @@ export class Trial {
     if (run instanceof Overrun || bound.isIntact) return run
     // LE56: a stop may have left a flag behind. The call then ends early here, and would be endless in a decided block.
     const doubt = run.receipt.ok || purpose === 'vote' ? null : bound.doubt(signed)
-    return doubt ?? (purpose === 'admit' ? run : bound.confirm(signed, purpose, attempt))
+    return doubt ?? (purpose === 'admit' ? run : bound.confirm(signed, purpose, attempt, this.#slow))
   }
 
   /** LE56. A failure may be an overflow that the module has caught, and a decided block has more stack. */

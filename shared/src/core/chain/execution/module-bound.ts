@@ -34,7 +34,7 @@ export interface ModuleBound {
   /** LE56: whether a call gives what the execution of a block would. */
   readonly isIntact: boolean
   /** LE56: repeats a call that has ended while the module was not intact, in an instance that was never stopped. */
-  confirm<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result): Result | Overrun
+  confirm<Result>(signed: SignedTransaction, purpose: Purpose, run: () => Result, slow: SlowTimes): Result | Overrun
   /** LE56: why a failure of this transaction proves nothing now. Null: it does. */
   doubt(signed: SignedTransaction): Overrun | null
   /** Whether such a transaction has lately exceeded the bound. */
