@@ -43,7 +43,7 @@ const RARE = files(
   'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
-  'unit/node/{first-start,lost-disks,narrow-links,planned-switchover,restart-times,twins}',
+  'unit/node/{first-start,lost-disks,named-blocks,narrow-links,planned-switchover,restart-times,twins}',
   'unit/released/released-retention',
   'unit/retention/archive-commands',
   'worker/adversary/**/*',

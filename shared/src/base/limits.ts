@@ -233,6 +233,8 @@ export const LIMITS = {
   /** FL2: acts that a master names when it asks for the running height, and the decided blocks that it then gets unasked, in bytes. */
   actsNamed: 512,
   unaskedBlockBytes: 16 * 1024,
+  /** FL7: a block up to this size always travels in its message. */
+  unnamedBlockBytes: 8 * 1024,
   /** One frame on the control link, in bytes. */
   controlFrameBytes: 256 * 1024,
   /** Body of an HTTP request to the control plane, in bytes. */

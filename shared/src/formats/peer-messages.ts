@@ -3,10 +3,11 @@
  * authenticated TLS 1.3 (ID5). The link identifies the sender.
  */
 
-import type { ClusterId, Credential, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '../base/ids.ts'
+import type { ClusterId, Credential, Hash, Height, Jws, LogIndex, Ms, NodeId, SiteId, Token } from '../base/ids.ts'
 import type { Ability, Fitness } from './fitness.ts'
-import type { GuardMessage, LogEntry, LogPosition } from './log/types.ts'
+import type { Append, GuardMessage, LogEntry, LogPosition } from './log/types.ts'
 import type { Reason } from './messages.ts'
+import type { Body, Named, WantBody } from './named-blocks.ts'
 import type { Speed } from './speed.ts'
 import type { Proposal, Vote } from './votes/messages.ts'
 
@@ -16,9 +17,11 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, `faults`, the earlier steps of a round in log entries, and `shard` in `shares`.
- * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes` and `voteAsked`, and the `reason` of `submitResult`.
+ * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes`, `voteAsked`, `named`, `wantBody`, `body`, two fields of `proposal`, and the `reason` of `submitResult`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 10 } as const
+/** The first version that takes names for blocks, and passes blocks and proposals on (FL7, FL8). */
+export const NAMED_BLOCKS_SINCE = 10
 /** The first version that times the votes of other members (PL1). */
 export const VOTES_SEEN_SINCE = 9
 /** The first version that reads the earlier steps of a round in a `signature` entry (SG1). */
@@ -129,6 +132,10 @@ export interface ProposalMessage {
   readonly t: 'proposal'
   readonly proposal: Proposal
   readonly body: Uint8Array
+  /** FL7: the nodes that have this large block on disk. */
+  readonly holders?: readonly NodeId[]
+  /** FL8: the receiver shall pass the proposal on to these masters. */
+  readonly passTo?: readonly NodeId[]
 }
 export interface VoteMessage {
   readonly t: 'vote'
@@ -465,6 +472,8 @@ export interface Room {
   readonly isFull: boolean
 }
 
+export type MessageWithBlocks = ProposalMessage | Append | Blocks
+
 export type PeerMessage =
   | Hello
   | Heartbeat
@@ -495,6 +504,9 @@ export type PeerMessage =
   | Acts
   | GetBlocks
   | Blocks
+  | Named<MessageWithBlocks>
+  | WantBody
+  | Body
   | WantState
   | StatePage
   | Transactions
@@ -542,4 +554,6 @@ export interface LinkWidth {
   readonly windowBytes: number
   /** The same when it was last used. A window is forgotten after some seconds, and a master's turns may lie further apart. */
   readonly lastUsedBytes: number
+  /** FL7: of the peer, if it takes names for blocks. */
+  readonly site?: SiteId
 }

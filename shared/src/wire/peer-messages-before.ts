@@ -5,7 +5,7 @@
 
 import { readForwarded } from '../formats/messages.ts'
 import type { PeerMessage } from '../formats/peer-messages.ts'
-import { BARE_HEARTBEAT, type PeerFormats, submitResultWith } from './peer-messages-codec.ts'
+import { BARE_HEARTBEAT, BARE_PROPOSAL, type PeerFormats, submitResultWith } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
   9: {
@@ -17,6 +17,10 @@ export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore }
     blockAt: null,
     ackTimes: null,
     voteAsked: null,
+    named: null,
+    wantBody: null,
+    body: null,
+    proposal: BARE_PROPOSAL,
   },
   8: { stops: null, votesSeen: null, delivery: null, faults: null },
   7: {

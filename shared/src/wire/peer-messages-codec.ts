@@ -1,11 +1,12 @@
 /** The fields of every peer message: one row per type. The numbers identify types in frames and never change. */
 
-import type { FieldReader } from '../base/codec/field-reader.ts'
+import { type FieldReader, MalformedField } from '../base/codec/field-reader.ts'
 import { hashToBytes } from '../base/codec/hash-bytes.ts'
 import type { Ms } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
 import { ABILITIES, FITNESS } from '../formats/fitness.ts'
 import type { Reason } from '../formats/messages.ts'
+import { type BlockName, BODY_ANSWERS } from '../formats/named-blocks.ts'
 import { CHAIN_SIGHTS, type PeerMessage, STATE_PAGES, type VoteRun } from '../formats/peer-messages.ts'
 import type { Speed } from '../formats/speed.ts'
 import { SPEED_PARTS } from '../formats/speed.ts'
@@ -103,6 +104,26 @@ function readPolicy(f: FieldReader): Pick<Message<'heartbeat'>, 'policy'> {
   if (!f.hasMore()) return {}
   const ms = () => f.integer(1, DAY_MS) as Ms
   return { policy: { sequence: f.count(), heartbeatMs: ms(), suspectAfterMs: ms() } }
+}
+
+/** A proposal without the nodes of FL7 and FL8, as versions before 10 have it. */
+export const BARE_PROPOSAL: PeerFormats['proposal'] = {
+  number: 11,
+  write: (m) => [part.writeProposal(m.proposal), m.body],
+  read: (f) => ({ t: 'proposal', proposal: f.array(part.readProposal), body: f.bytes(LIMITS.blockBytes) }),
+}
+
+const WITH_BLOCKS = ['proposal', 'append', 'blocks'] as const
+const readNodes = (f: FieldReader, most: number) => f.list(most, (item) => item.node())
+const writeName = ({ height, block, digest }: BlockName) => [height, hashToBytes(block), hashToBytes(digest)]
+const readName = (f: FieldReader): BlockName => ({ height: f.height(), block: f.hash(), digest: f.hash() })
+
+function readWays(f: FieldReader): Pick<Message<'proposal'>, 'holders' | 'passTo'> {
+  if (!f.hasMore()) return {}
+  const holders = f.nullable(() => readNodes(f, LIMITS.nodesPerCluster))
+  const passTo = f.nullable(() => readNodes(f, LIMITS.clusters))
+  if (holders === null && passTo === null) throw new MalformedField('a proposal ends with two empty fields')
+  return { ...(holders && { holders }), ...(passTo && { passTo }) }
 }
 
 export const PEER_MESSAGES: PeerFormats = {
@@ -213,8 +234,46 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   proposal: {
     number: 11,
-    write: (m) => [part.writeProposal(m.proposal), m.body],
-    read: (f) => ({ t: 'proposal', proposal: f.array(part.readProposal), body: f.bytes(LIMITS.blockBytes) }),
+    write: (m) => [...BARE_PROPOSAL.write(m), ...(m.holders || m.passTo ? [m.holders ?? null, m.passTo ?? null] : [])],
+    read: (f) => ({ ...BARE_PROPOSAL.read(f), ...readWays(f) }),
+  },
+  named: {
+    number: 70,
+    write: ({ message, names, isAwaited }) => [
+      WITH_BLOCKS.indexOf(message.t),
+      (PEER_MESSAGES[message.t] as MessageFormat<typeof message>).write(message),
+      names.map((name) => [...writeName(name), name.at, name.length, name.holders]),
+      isAwaited,
+    ],
+    read: (f) => ({
+      t: 'named',
+      message: f.array<Message<'named'>['message']>(PEER_MESSAGES[f.indexOf(WITH_BLOCKS)].read),
+      names: f.list(Math.max(LIMITS.appendEntries, LIMITS.blockRange), (item) =>
+        item.array((name) => ({
+          ...readName(name),
+          at: name.count(),
+          length: name.integer(1, LIMITS.blockBytes),
+          holders: readNodes(name, LIMITS.nodesPerCluster),
+        })),
+      ),
+      isAwaited: f.boolean(),
+    }),
+  },
+  wantBody: {
+    number: 71,
+    write: (m) => [...writeName(m), m.isAwaited],
+    read: (f) => ({ t: 'wantBody', ...readName(f), isAwaited: f.boolean() }),
+  },
+  body: {
+    number: 72,
+    write: (m) => [hashToBytes(m.digest), m.isAwaited, BODY_ANSWERS.indexOf(m.answer), m.bytes],
+    read: (f) => ({
+      t: 'body',
+      digest: f.hash(),
+      isAwaited: f.boolean(),
+      answer: f.indexOf(BODY_ANSWERS),
+      bytes: f.bytes(LIMITS.blockBytes),
+    }),
   },
   vote: {
     number: 12,

@@ -6,6 +6,7 @@ import { unreachable } from '@baton/shared/base/assert'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { type ClusterId, compareTokens, type Hash, type Height, type NodeId, type Round } from '@baton/shared/base/ids'
 import { buildBlock } from '@baton/shared/core/chain/codec/block'
+import type { Body } from '@baton/shared/formats/named-blocks'
 import type { PeerMessage, ProposalMessage } from '@baton/shared/formats/peer-messages'
 import { blockOf } from '../../support/world/decoded.ts'
 import type { Slander } from '../../support/world/directory.ts'
@@ -21,6 +22,7 @@ export class Traitors {
   readonly #twins = new Map<Hash, { readonly hash: Hash; readonly bytes: Uint8Array }>()
   #signer: Signer = new KeyedHashSigner()
   #world: World | null = null
+  #lies = 0
 
   /** The last founders are the lying ones, and maybe the first newcomer. */
   constructor({ clusters, traitors, lyingNewcomer }: RunSpec) {
@@ -42,6 +44,7 @@ export class Traitors {
   /** What `to` gets instead of `message`; null when it gets nothing. */
   tamper(host: Host, to: NodeId, message: PeerMessage): PeerMessage | null {
     const kind = this.#kinds.get(host.cluster)
+    if (kind !== undefined && message.t === 'body') return this.#asNeighbour(host, to, message)
     if (kind === 'staleVotes') return this.#underOldToken(host, to, message)
     if (kind === undefined || (message.t !== 'vote' && message.t !== 'proposal')) return message
     switch (kind) {
@@ -78,6 +81,19 @@ export class Traitors {
       return { kind: 'accusation', by, against: victim, height: height as Height, round: 0 as Round } as const
     })
     return { report: { ...report, missed }, accusations }
+  }
+
+  /** FL7: gives the nodes of other clusters another block, a promise that it never keeps, a denial or nothing. */
+  #asNeighbour(host: Host, to: NodeId, message: Body): Body | null {
+    if (this.#world?.hosts.get(to)?.cluster === host.cluster) return message
+    const none = new Uint8Array(0)
+    const lies = [
+      { ...message, bytes: message.bytes.map((byte, at) => (at === message.bytes.length - 1 ? byte ^ 1 : byte)) },
+      { ...message, answer: 'coming', bytes: none },
+      { ...message, answer: 'lacking', bytes: none },
+      null,
+    ] as const
+    return lies[this.#lies++ % lies.length]!
   }
 
   /** Hides its switch from other clusters and keeps voting under the old token, with the key of the old master. */

@@ -9,6 +9,7 @@ import { IDENTITY_MUTANTS } from './identity-mutants.ts'
 import { LEDGER_MUTANTS } from './ledger-mutants.ts'
 import { MEMBER_MUTANTS } from './member-mutants.ts'
 import type { Mutant } from './mutant.ts'
+import { NAMED_BLOCK_MUTANTS } from './named-block-mutants.ts'
 import { OLD_DISK_MUTANTS } from './old-disk-mutants.ts'
 import { PLACEMENT_MUTANTS } from './placement-mutants.ts'
 import { POLICY_MUTANTS } from './policy-mutants.ts'
@@ -41,4 +42,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...SCHEDULER_MUTANTS,
   ...RETENTION_MUTANTS,
   ...RESTORE_MUTANTS,
+  ...NAMED_BLOCK_MUTANTS,
 ]

@@ -27,6 +27,8 @@ export interface RunSpec {
   readonly logHeightsKept: number
   /** Log entries per message. Small values split a log into many messages. */
   readonly appendEntries: number
+  /** FL7: larger blocks are only named; default: the usual size. */
+  readonly unnamedBlockBytes?: number
   /** Average time between two transactions. */
   readonly loadEveryMs: number
   /** LE33: as often, a reader at some node asks for the next block. */
@@ -96,6 +98,7 @@ export interface RunSpec {
 }
 
 const STREAM = {
+  names: 97,
   spec: 101,
   faults: 211,
   errors: 307,
@@ -200,6 +203,7 @@ function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes
     checkMs: new Random(seed * 1_024 + STREAM.checks).pick([0, 1, 1, 20]),
     sliceMs: new Random(seed * 1_024 + STREAM.slices).pick([0, 0, 0.1, 2]),
     holdsBack: true,
+    ...drawNames(seed),
     ...drawRules(seed, clusters),
     ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: SIGNS_EVERY_MS }]),
   }
@@ -211,6 +215,11 @@ function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes
 function drawRules(seed: number, clusters: number): Pick<RunSpec, 'rules2From'> {
   const later = clusters < 4 ? {} : { rules2From: 25 }
   return new Random(seed * 1_024 + STREAM.rules).pick([{}, { rules2From: 1 }, later])
+}
+
+/** FL7: the blocks of a run are small, so half of the seeds name all of them. */
+export function drawNames(seed: number): Pick<RunSpec, 'unnamedBlockBytes'> {
+  return new Random(seed * 1_024 + STREAM.names).pick([{}, { unnamedBlockBytes: 0 }])
 }
 
 /** MJ1 has its own random stream, so that the other draws of a seed do not change. */

@@ -15,7 +15,7 @@ export const AROUND_X = [...OUT_OF_X, ...INTO_X]
 /** TCP then repeats a packet only after about 25 s more, so a connection that waits for it misses the time limit. */
 const LONG_MS = 28_000
 const UP_MS = 1_000
-/** Each record must cross the link for two masters and four standbys. */
+/** Two masters and four standbys need each record from beyond the link. */
 export const BURST = { records: 20, bytes: 30_000, receivers: 6 } as const
 const FAILOVER_MS_MAX = 20_000
 

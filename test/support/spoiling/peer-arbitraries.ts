@@ -1,6 +1,7 @@
 /** Arbitraries for every message that a correct node can send. */
 import { ABILITIES, FITNESS } from '@baton/shared/formats/fitness'
 import { ENTRY_KINDS } from '@baton/shared/formats/log/entry-codec'
+import { BODY_ANSWERS } from '@baton/shared/formats/named-blocks'
 import { type PeerMessage, STATE_PAGES } from '@baton/shared/formats/peer-messages'
 import fc, { type Arbitrary } from 'fast-check'
 
@@ -38,6 +39,12 @@ const reason = fc.record(
   { refusal: name, action: count, height: count, mayBeExecuted: fc.constant(true), lacksResult: fc.constant(true) },
   { requiredKeys: [] },
 )
+
+const blockName = { height: count, block: hash, digest: hash }
+const proposalMessage = fc.record(
+  { t: fc.constant('proposal'), proposal, body: bytes, holders: list(name), passTo: list(name) },
+  { requiredKeys: ['t', 'proposal', 'body'] },
+) as unknown as Arbitrary<Of<'proposal'>>
 
 export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<T>> } = {
   hello: any<Of<'hello'>>({
@@ -91,10 +98,22 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     base: fc.record({ token, index: count, hash }),
     height: count,
   }),
-  proposal: any<Of<'proposal'>>({
-    t: fc.constant('proposal'),
-    proposal,
-    body: bytes,
+  proposal: proposalMessage,
+  named: any<Of<'named'>>({
+    t: fc.constant('named'),
+    message: proposalMessage,
+    names: list(
+      fc.record({ ...blockName, at: count, length: fc.integer({ min: 1, max: 99_999 }), holders: list(name) }),
+    ),
+    isAwaited: fc.boolean(),
+  }),
+  wantBody: any<Of<'wantBody'>>({ t: fc.constant('wantBody'), ...blockName, isAwaited: fc.boolean() }),
+  body: any<Of<'body'>>({
+    t: fc.constant('body'),
+    digest: hash,
+    isAwaited: fc.boolean(),
+    answer: fc.constantFrom(...BODY_ANSWERS),
+    bytes,
   }),
   vote: any<Of<'vote'>>({ t: fc.constant('vote'), vote }),
   wantHeight: any<Of<'wantHeight'>>({

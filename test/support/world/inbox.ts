@@ -9,7 +9,7 @@ import type { Answer, Check, MessageContext, NetworkKeys, Verification } from '@
 import { Inbox } from '@baton/shared/core/node/inbox/inbox'
 import { judgeBlocks } from '@baton/shared/core/node/inbox/verdicts'
 import type { CertifiedBlock } from '@baton/shared/core/node/io'
-import type { Blocks, Members } from '@baton/shared/formats/peer-messages'
+import type { Blocks, Members, ProposalMessage } from '@baton/shared/formats/peer-messages'
 import { BUDGET_MIB, limitsOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 import type { Host } from './host.ts'
 import type { Signer } from './signatures.ts'
@@ -21,6 +21,7 @@ export interface InboxesPorts {
   /** How long the next check takes. */
   readonly checkMs: () => number
   readonly onMembers: (host: Host, from: NodeId, message: Members) => void
+  readonly proposed: (host: Host, from: NodeId, message: ProposalMessage) => void
   readonly refused: (host: Host, code: ErrorCode, why: string) => void
   readonly endLink: (host: Host, peer: NodeId) => void
 }
@@ -40,7 +41,7 @@ export class Inboxes {
 
   /** A process starts. */
   open(host: Host): void {
-    const { onMembers, refused, endLink } = this.#ports
+    const { onMembers, proposed, refused, endLink } = this.#ports
     const inbox = new Inbox({
       sharedBytes: limitsOf(BUDGET_MIB.least).linkBytes,
       context: this.context(host),
@@ -53,6 +54,7 @@ export class Inboxes {
       feed: (input, taken) => host.feed(input, taken),
       pause: (resume) => host.after(0, resume),
       heard: () => {},
+      proposed: (from, message) => proposed(host, from, message),
       shareUsed: () => {},
       refused: (from, code, why) => refused(host, code, `a message of ${from}: ${why}`),
       endLink: (peer) => endLink(host, peer),

@@ -3,6 +3,7 @@
 import type { Instant, NodeId } from '@baton/shared/base/ids'
 import { verifyForNode } from '@baton/shared/core/node/inbox/verdicts'
 import type { NodeSend } from '@baton/shared/core/node/io'
+import type { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import { Outgoing } from '@baton/shared/core/node/peers/outgoing'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { unsignedRequest } from '@baton/shared/core/node/unsigned-request'
@@ -25,6 +26,7 @@ export interface OutboxPorts {
   readonly edge: Edge
   readonly directory: () => WorldDirectory
   readonly inboxes: Inboxes
+  readonly named: (host: Host) => NamedBlocks
   readonly watch: Watch
   readonly gatherMs: number
   readonly holdsBack: boolean
@@ -51,7 +53,7 @@ export class Outbox {
     const outgoing = new Outgoing({
       guard: () => host.state.guard,
       sendNow: (to, message) => {
-        this.#ports.links.send(host, to, message)
+        this.#sendNow(host, to, message)
         return true
       },
       after(ms, run) {
@@ -77,7 +79,7 @@ export class Outbox {
         return
       case 'peer':
         watch.answers(host, send.message)
-        this.#say(host, send.to, send.message)
+        this.say(host, send.to, send.message)
         return
       case 'probe':
         this.#probe(host, send.peer)
@@ -170,13 +172,17 @@ export class Outbox {
     if (waits) schedule.after(gatherMs, provide)
   }
 
-  #say(host: Host, to: NodeId, message: PeerMessage): void {
+  say(host: Host, to: NodeId, message: PeerMessage): void {
     const said = host.traitor ? this.#ports.tamper(host, to, message) : message
     const { links } = this.#ports
     if (said === null || !links.reaches(host, to)) return
     const outgoing = this.#outgoing.get(host)
-    if (outgoing === undefined) links.send(host, to, said)
+    if (outgoing === undefined) this.#sendNow(host, to, said)
     else outgoing.send(to, said)
+  }
+
+  #sendNow(host: Host, to: NodeId, message: PeerMessage): void {
+    this.#ports.links.send(host, to, this.#ports.named(host).outgoing(to, message))
   }
 
   #probe(host: Host, to: Host['node']): void {

@@ -182,6 +182,7 @@ export class Watch {
     this.#foreign.stepped(host, before, step.state)
     this.#masterships.stepped(host, before, step)
     this.#policies.stepped(host, before, step)
+    if (input.kind === 'peer' && input.message.t === 'append') this.#held.stored(host, step)
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
     this.#ends.stepped(host, step)
     this.#fallbacks.stepped(host, before, input, step)

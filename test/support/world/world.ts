@@ -10,6 +10,7 @@ import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
+import type { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { linkSilenceMs } from '@baton/shared/formats/genesis/waits'
@@ -28,6 +29,7 @@ import { type Adversity, Links } from './links.ts'
 import { WorldMembers } from './members.ts'
 import { WorldMembership } from './membership.ts'
 import { WorldMoves } from './moves.ts'
+import { namedBlocksOf } from './named-blocks.ts'
 import { genesisOf, originOf, ownerOf, rulesOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
@@ -97,6 +99,13 @@ export class World {
     const schedule = this.#schedule
     const latencyMs = (base: number) => base + (options.jitterMs ?? 0) * network.next() ** 4
     this.wire = options.wire === undefined ? null : new SiteWire(options.wire)
+    const namedBlocks = new Map<Host, NamedBlocks>()
+    const named = (host: Host) => namedBlocks.get(host)!
+    const takesNames = (...ends: readonly Host[]) => !ends.some(({ node }) => options.withoutNames?.includes(node))
+    const endLink = (host: Host, peer: NodeId) => {
+      this.#links.close(host, this.host(peer))
+      this.after(LINKS_AFTER_MS, () => this.#links.open(host, this.host(peer)))
+    }
     this.#links = new Links({
       schedule,
       wire: this.wire,
@@ -104,15 +113,20 @@ export class World {
       latencyMs: () => latencyMs(0.3),
       draw: () => network.next(),
       admits: (a, b) => this.membership.admits(a, b),
-      opened: (host, peer) => this.#opened(host, peer),
+      takesNames,
+      opened: (host, peer) => {
+        if (takesNames(host, peer)) named(host).linkOpened(peer.node, peer.site)
+        this.#opened(host, peer)
+      },
       closed: (host, peer) => {
         outbox.linkClosed(host, peer.node)
+        named(host).linkClosed(peer.node)
         this.inboxes.of(host).linkClosed(peer.node)
         host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: false })
         this.#majorities.link(host, peer, false)
       },
       // Most worlds encode no frames, so only the number of messages is bounded.
-      arrived: (host, from, message) => this.inboxes.of(host).receive(from, message, 0),
+      arrived: (host, from, message) => named(host).receive(from, message, 0),
     })
     this.members = new WorldMembers(this, options)
     this.membership = new WorldMembership(this, this.#links, founders)
@@ -148,10 +162,8 @@ export class World {
       checkMs: () => (options.checkMs ?? 0) * checks.next() ** 4,
       onMembers: (host, from, message) => this.membership.onMembers(host, from, message),
       refused: ({ node }, code, why) => this.rejected.push({ node, code, why }),
-      endLink: (host, peer) => {
-        this.#links.close(host, this.host(peer))
-        this.after(LINKS_AFTER_MS, () => this.#links.open(host, this.host(peer)))
-      },
+      proposed: (host, from, message) => named(host).proposed(from, message),
+      endLink,
     })
     const { watch } = this
     const outbox = new Outbox({
@@ -162,6 +174,7 @@ export class World {
       tamper: options.tamper ?? ((_host, _to, message) => message),
       holdsBack: options.holdsBack ?? false,
       inboxes: this.inboxes,
+      named,
       links: this.#links,
       edge: this.#edge,
       directory: () => this.directory,
@@ -212,6 +225,14 @@ export class World {
       began: (host: Host, remembered: Token | null) => {
         this.inboxes.open(host)
         outbox.open(host)
+        namedBlocks.set(
+          host,
+          namedBlocksOf(host, {
+            send: (to, message) => outbox.say(host, to, message),
+            deliver: (from, message, bytes) => this.inboxes.of(host).receive(from, message, bytes),
+            endLink: (peer) => endLink(host, peer),
+          }),
+        )
         watch.began(host, remembered)
         this.membership.began(host)
       },

@@ -199,6 +199,9 @@ describe('pretended progress', () => {
 
   test('[FL3] does not keep a standby in the sync set whose link has stopped in the middle of a block', () => {
     const world = twoSites()
+    // Only in its own turn does a master send the block to its standby (FL7).
+    while ((tipOf(world, 'c1-n1') + 1) % 4 !== 0) submitsUntilAcknowledged(world, 1)
+    world.run(300)
     narrow(world, 0.5)
     world.submit('c1-n1', 'large', 'v'.repeat(30_000))
     const moves = ({ role } = world.host('c1-n1').state.guard) =>

@@ -1,8 +1,13 @@
 /** The links to the other nodes, and what arrives over them. */
 
+import { AssertionFailure } from '@baton/shared/base/assert'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/base/errors'
+import type { Height, NodeId } from '@baton/shared/base/ids'
+import { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import { NAMED_BLOCKS_SINCE } from '@baton/shared/formats/peer-messages'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
 import { moduleAnswer } from '../chain/application/module-transfer.ts'
@@ -41,7 +46,19 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
   if (journal !== null) node.on('heard', (from, message) => message.t === 'vote' && journal.record(from, message.vote))
   const greetings = new Greetings(node)
-  const wire = new PeerWire(node.links, metrics, () => state().guard, enqueue)
+  const endLink = (peer: NodeId) => transport.terminate(peer)
+  const named: NamedBlocks = new NamedBlocks({
+    state,
+    hash: sha256,
+    stored: (height) => storedBlock(node, height),
+    now: clock.now,
+    after: (ms, run) => void setTimeout(run, ms).unref(),
+    send: (to, message) => void wire.send(to, message),
+    deliver: (from, message, frameBytes) => inbox.receive(from, message, frameBytes),
+    feed: enqueue,
+    endLink,
+  })
+  const wire = new PeerWire(node.links, metrics, () => state().guard, enqueue, named)
   const verifier = new MessageVerifier({
     state,
     genesis: notices.trust,
@@ -51,9 +68,13 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     verifiedTransaction: (id) => mempool.get(id),
     onProposed: (proposed) => mempool.proposed(proposed),
   })
-  const inbox = new PeerInbox(node, verifier, (peer) => transport.terminate(peer))
+  const inbox = new PeerInbox(node, verifier, endLink, named)
+  node.on('linkOpened', ({ node: peer, protocol, certificate }) => {
+    if (protocol >= NAMED_BLOCKS_SINCE) named.linkOpened(peer, certificate.site)
+  })
   node.on('linkClosed', (peer) => {
     wire.linkClosed(peer)
+    named.linkClosed(peer)
     inbox.linkClosed(peer)
   })
   const outside = openDetours(node)
@@ -127,6 +148,16 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
       await transport.stop(why)
       journal?.close()
     },
+  }
+}
+
+/** A peer that asks for a damaged block gets it from another node. The scan of the blocks reports the damage (HI3). */
+function storedBlock({ store }: Node, height: Height): Uint8Array | null {
+  try {
+    return store.block(height)?.bytes ?? null
+  } catch (error) {
+    if (error instanceof AssertionFailure) throw error
+    return null
   }
 }
 

@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { beyondOwnQueues } from '@baton/shared/base/peer-queues'
 import type { LinkObjection } from '@baton/shared/core/membership/links'
 import type { LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
-import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import { NAMED_BLOCKS_SINCE, PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
@@ -218,7 +218,11 @@ class TlsPeerLinks implements TlsLinks {
   }
 
   width(to: NodeId): LinkWidth | null {
-    return this.#links.get(to)?.width() ?? null
+    const link = this.#links.get(to)
+    const width = link?.width() ?? null
+    return width !== null && link!.peer.protocol >= NAMED_BLOCKS_SINCE
+      ? { ...width, site: link!.peer.certificate.site }
+      : width
   }
 
   roundTripMs(to: NodeId, pings?: number): number | null {

@@ -3,6 +3,7 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import type { GuardState } from '@baton/shared/core/mastership/guard/state'
 import type { NodeInput } from '@baton/shared/core/node/io'
+import type { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import { Outgoing } from '@baton/shared/core/node/peers/outgoing'
 import { trafficOf } from '@baton/shared/core/node/peers/traffic'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -24,6 +25,7 @@ export class PeerWire {
     metrics: Pick<Metrics, 'add'>,
     guard: () => GuardState,
     enqueue: (input: NodeInput) => void,
+    named?: Pick<NamedBlocks, 'outgoing'>,
   ) {
     this.#links = links
     this.#metrics = metrics
@@ -31,7 +33,7 @@ export class PeerWire {
     this.#enqueue = enqueue
     this.#outgoing = new Outgoing({
       guard,
-      sendNow: (to, message) => this.#sendNow(to, message),
+      sendNow: (to, message) => this.#sendNow(to, named?.outgoing(to, message) ?? message),
       after(ms, run) {
         const timer = setTimeout(run, ms).unref()
         return () => clearTimeout(timer)

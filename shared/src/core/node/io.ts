@@ -138,7 +138,7 @@ export type NodeInput =
   | {
       readonly kind: 'sending'
       readonly peer: NodeId
-      readonly message: Extract<PeerMessage, { t: 'append' | 'legacy' }>
+      readonly message: Extract<PeerMessage, { t: 'append' | 'legacy' | 'body' }>
     }
   /** FL3: a message of the peer takes long to arrive, and has got further. */
   | { readonly kind: 'arriving'; readonly peer: NodeId; readonly lane: Lane }

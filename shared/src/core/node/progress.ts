@@ -1,4 +1,5 @@
 /** FL3: a large message takes long on a narrow link. The time limits of whatever waits for it run from its last progress. */
+import type { LogIndex } from '../../base/ids.ts'
 import type { CurrentStep } from './current-step.ts'
 import type { NodeInput } from './io.ts'
 import { blocksArriving } from './log/fetch-blocks.ts'
@@ -12,7 +13,8 @@ export function noteSending(step: CurrentStep, { peer, message }: Extract<NodeIn
     transferMoves(step, peer)
     return
   }
-  runGuard(step, { kind: 'sending', peer, after: message.after.index })
+  // FL7: a standby asks only for a block of the oldest entries that it lacks.
+  runGuard(step, { kind: 'sending', peer, after: message.t === 'body' ? (0 as LogIndex) : message.after.index })
   noteOwnDelay(step)
 }
 

@@ -1,5 +1,8 @@
 /** GU1, RG4: a held entry is on the disk of every node that could get the next epoch, and stays there. */
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { type ClusterId, sameToken } from '@baton/shared/base/ids'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import { isIntactEntry } from '@baton/shared/formats/log/entry-codec'
 import type { HeldClaim, Host } from '../host.ts'
 import { electableWith, isFrozen, isVoid, type Scene } from './scene.ts'
 
@@ -56,6 +59,15 @@ export class Held {
   recount(): void {
     for (const cluster of this.#held.keys()) this.check(cluster)
     for (const host of this.#scene.hosts.values()) this.#chained(host)
+  }
+
+  /** FL7: the other checks compare only the hashes that entries carry, and the block of an entry may come from a third node. */
+  stored(host: Host, { write }: NodeStep): void {
+    for (const one of write) {
+      if (one.kind !== 'entry' || one.entry.kind !== 'body' || isIntactEntry(sha256, one.entry)) continue
+      const what = `${host.node} stores other bytes than those of entry ${one.entry.index}`
+      this.#scene.breach('FL7 a follower stores the block of its master', what)
+    }
   }
 
   /** GU3: the log on a disk is one unbroken chain. */

@@ -21,6 +21,7 @@ export type InvariantName =
   | 'EL5 signs only under the highest promised token'
   | 'NW1 known tokens never decrease'
   | 'GU1 a held entry is on every required disk'
+  | 'FL7 a follower stores the block of its master'
   | 'GU2 signs only what is held'
   | 'GU2 acknowledges only what is held'
   | 'GU7 signs only with the body'

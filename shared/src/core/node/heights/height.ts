@@ -36,7 +36,7 @@ import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { underLoadMs } from '../under-load.ts'
 import { hasLeft, isVoter, mayVoteAt, membersNow, setNow, votersNow } from '../voters.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
-import { noteActing, noteLeaderless } from './lost-turns.ts'
+import { noteActing, noteLeaderless, noteProposing } from './lost-turns.ts'
 import { beginIfAwaited, noteAwaited } from './readers.ts'
 import { runConsensus } from './run-consensus.ts'
 import { PAUSED, runSlice } from './slices.ts'
@@ -147,6 +147,7 @@ export function receiveProposal(
   const place = placeOfArrival(step, proposal.height)
   if (place === 'early') keepEarly(step, proposal, input)
   if (place !== 'current') return
+  noteProposing(step, proposal)
   const judged = begun?.judged ?? judge(step, block, facts)
   const refusal = judged.ok
     ? (knowsLess(step.state, judged.tokens.entries, block.header.height) ??

@@ -4,6 +4,7 @@
  */
 
 import type { ClusterId, NodeId } from '../../../base/ids.ts'
+import type { Proposal } from '../../../formats/votes/messages.ts'
 import { type CurrentStep, setHeights } from '../current-step.ts'
 
 export function noteLeaderless(step: CurrentStep, cluster: ClusterId): void {
@@ -15,6 +16,13 @@ export function noteLeaderless(step: CurrentStep, cluster: ClusterId): void {
 /** A vote or proposal of `cluster` has arrived. Other masters repeat old ones, which prove nothing. */
 export function noteActing(step: CurrentStep, cluster: ClusterId, from: NodeId): void {
   if (step.state.peers.masterships.get(cluster)?.node === from) awaitTurnsOf(step, cluster)
+}
+
+/** FL8: a proposal of the running height that is new here shows that its cluster acts, whoever has passed it on. */
+export function noteProposing(step: CurrentStep, { cluster, round }: Proposal): void {
+  const { consensus } = step.state
+  if (consensus.kind !== 'running' || (round >= consensus.round && !consensus.proposals.has(round)))
+    awaitTurnsOf(step, cluster)
 }
 
 export function awaitTurnsOf(step: CurrentStep, cluster: ClusterId): void {

@@ -7,7 +7,7 @@ import type { ErrorCode } from '../../../base/errors.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { beyondOwnQueues } from '../../../base/peer-queues.ts'
-import type { PeerMessage } from '../../../formats/peer-messages.ts'
+import type { PeerMessage, ProposalMessage } from '../../../formats/peer-messages.ts'
 import type { NodeInput } from '../io.ts'
 import type { MessageContext, Verification } from './checks.ts'
 import {
@@ -71,6 +71,8 @@ export interface InboxPorts {
   readonly pause: (resume: () => void) => void
   /** A vote is reported only if its signature is verified. */
   readonly heard: (from: NodeId, message: HeardMessage) => void
+  /** The proposal is verified, and goes to the machine next. */
+  readonly proposed: (from: NodeId, message: ProposalMessage) => void
   readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
   readonly endLink: (from: NodeId) => void
 }
@@ -265,6 +267,11 @@ export class Inbox {
       case 'blocks':
         this.#verify(line, message, bytes, judgeBlocks(context, from, message))
         break
+      // FL7: `NamedBlocks` takes these before the inbox.
+      case 'named':
+      case 'wantBody':
+      case 'body':
+        break
       default:
         this.#feed(line, { kind: 'peer', from, message }, bytes)
     }
@@ -288,6 +295,7 @@ export class Inbox {
     if (refusal !== undefined) this.#ports.refused(from, refusal.code, refusal.why)
     if (isEarly) this.#keepEarly({ from, message, bytes })
     if (inputs.length > 0 && (message.t === 'hello' || message.t === 'inform')) line.awaitsGrant = true
+    if (inputs.length > 0 && message.t === 'proposal') this.#ports.proposed(from, message)
     for (const input of inputs) this.#feed(line, input, bytes)
   }
 

@@ -1,0 +1,232 @@
+/** Whole networks at two sites: how often a large block crosses the wire, and what a bad neighbour or a missing link costs. */
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Body } from '@baton/shared/formats/named-blocks'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describeWorld, unsettled, violations } from '../../support/world/checks.ts'
+import { Links } from '../../support/world/links.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
+import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
+import type { World } from '../../support/world/world.ts'
+
+const RECORD_BYTES = 30_000
+const NOTHING = new Uint8Array(0)
+const LIES: Readonly<Record<string, (body: Body) => Body | null>> = {
+  'is silent': () => null,
+  'denies them': (body) => ({ ...body, answer: 'lacking', bytes: NOTHING }),
+  'only promises them': (body) => ({ ...body, answer: 'coming', bytes: NOTHING }),
+  'changes them': (body) => ({ ...body, answer: 'here', bytes: body.bytes.toReversed() }),
+}
+
+/** The masters of c1 and c2 are at site x, those of c3 and c4 at y, and each standby is at the other site. */
+function twoSites(options: Partial<WorldOptions> = {}): World {
+  const world = settledWorld({ nodes: 2, commitMs: 2, holdsBack: true, wire: { mbit: 1_000, delayMs: 15 }, ...options })
+  submitsUntilAcknowledged(world, 1)
+  return world
+}
+
+const lying = (lie: (body: Body) => Body | null): Partial<WorldOptions> => ({
+  tamper: (host, to, message) => (message.t === 'body' && !to.startsWith(host.cluster) ? lie(message) : message),
+})
+const tipOf = (world: World, node: string) => world.host(node).state.chain.tip.height
+const eventsSince = (world: World, since: number, ...kinds: readonly string[]) =>
+  [...world.hosts.values()].flatMap(({ events }) =>
+    events.filter(({ at, event }) => at >= since && kinds.includes(event.kind)),
+  )
+
+/** Writes one record into each block. Returns the longest wait. */
+function writeBlocks(world: World, blocks: number, bytes = RECORD_BYTES): number {
+  const waits = Array.from({ length: blocks }, (_, n) => {
+    const [since, { id }] = [world.now, world.submit('c1-n1', `k${n}`, 'v'.repeat(bytes))]
+    expect(
+      world.run(10_000, () => world.acknowledged.has(id)),
+      describeWorld(world),
+    ).toBe(true)
+    const waitMs = world.now - since
+    world.run(100)
+    return waitMs
+  })
+  return Math.max(...waits)
+}
+
+/** What is sent from now on. */
+function recordSends() {
+  const send = vi.spyOn(Links.prototype, 'send')
+  onTestFinished(() => send.mockRestore())
+  return () => send.mock.calls.map(([from, to, message]) => ({ from, to, message }))
+}
+
+/** How many records' worth of blocks the messages carry from one site to the other. */
+function crossings(world: World, sends: ReturnType<ReturnType<typeof recordSends>>): number {
+  const across = sends.filter(({ from, to }) => from.site !== world.host(to).site)
+  return across.flatMap(({ message }) => blocksIn(message)).filter(({ length }) => length >= RECORD_BYTES).length
+}
+
+function blocksIn(message: PeerMessage): readonly Uint8Array[] {
+  if (message.t === 'named') return blocksIn(message.message)
+  if (message.t === 'append') return message.entries.map(({ body }) => body)
+  if (message.t === 'blocks') return message.blocks.map(({ block }) => block)
+  return message.t === 'proposal' ? [message.body] : message.t === 'body' ? [message.bytes] : []
+}
+
+function expectUndisturbed(world: World, since: number): void {
+  expect(eventsSince(world, since, 'guard-suspect', 'promoted', 'timedOut')).toEqual([])
+  expect(violations(world)).toEqual([])
+}
+
+describe('a large block', () => {
+  test.each([2, 1_000])('[FL7] crosses a wire of %i Mbit/s once', (mbit) => {
+    const world = twoSites()
+    const [since, sends] = [world.now, recordSends()]
+    world.wire!.mbit = mbit
+    writeBlocks(world, 8)
+    expect(crossings(world, sends())).toBe(8)
+    expectUndisturbed(world, since)
+  })
+
+  test('[FL7] is not slower on a wide link than a whole copy for each node', () => {
+    const everyNode = [...twoSites().hosts.keys()]
+    expect(writeBlocks(twoSites(), 8)).toBeLessThanOrEqual(writeBlocks(twoSites({ withoutNames: everyNode }), 8))
+  })
+
+  test('[FL7 PV2] reaches older nodes whole, and nobody asks them for one', () => {
+    const older = ['c1-n2', 'c3-n1']
+    const world = twoSites({ withoutNames: older })
+    const [since, sends] = [world.now, recordSends()]
+    writeBlocks(world, 4)
+    const withOlder = sends().filter(({ from, to }) => older.includes(from.node) || older.includes(to))
+    expect(withOlder.filter(({ message }) => ['named', 'wantBody', 'body'].includes(message.t))).toEqual([])
+    expect(new Set([...world.hosts.keys()].map((node) => tipOf(world, node))).size).toBe(1)
+    expectUndisturbed(world, since)
+  })
+
+  test.each(Object.keys(LIES))('[FL7] comes from its sender in time, and then at once, if a neighbour %s', (lie) => {
+    const world = twoSites(lying(LIES[lie]!))
+    for (const host of [world.host('c1-n2'), world.host('c3-n2')]) host.traitor = true
+    const since = world.now
+    expect(writeBlocks(world, 8)).toBeLessThan(800)
+    const sends = recordSends()
+    writeBlocks(world, 4)
+    expect(sends().filter(({ to, message }) => message.t === 'wantBody' && world.host(to).traitor)).toEqual([])
+    expectUndisturbed(world, since)
+  })
+
+  test('[FL7] comes from its sender if the neighbour dies when it is asked', () => {
+    const dies = (): null => {
+      world.after(0, () => world.kill('c1-n2'))
+      return null
+    }
+    const world: World = twoSites(lying(dies))
+    world.host('c1-n2').traitor = true
+    const since = world.now
+    writeBlocks(world, 4)
+    expect(world.host('c1-n2').alive).toBe(false)
+    for (const { event } of eventsSince(world, since, 'guard-suspect', 'promoted'))
+      expect(event).toMatchObject({ peer: 'c1-n2' })
+    expect(violations(world)).toEqual([])
+  })
+
+  test('[FL4 FL7] is as large as the link with the standby allows, although those with the masters stay idle', () => {
+    const [world, sends] = [twoSites(), recordSends()]
+    const written = Array.from({ length: 60 }, (_, n) => world.submit('c1-n1', `k${n}`, 'v'.repeat(RECORD_BYTES)))
+    expect(world.run(20_000, () => world.acknowledged.has(written.at(-1)!.id))).toBe(true)
+    const lengths = sends().flatMap(({ message }) => blocksIn(message).map(({ length }) => length))
+    expect(Math.max(...lengths)).toBeGreaterThan(4 * RECORD_BYTES)
+  })
+})
+
+test('[FL7] a flood of names costs only their sender', () => {
+  const [world, sends] = [twoSites(), recordSends()]
+  writeBlocks(world, 4)
+  const { from, to, message } = sends().find(
+    ({ message }) => message.t === 'named' && message.message.t === 'proposal',
+  )!
+  if (message.t !== 'named' || message.message.t !== 'proposal') throw new Error('no named proposal')
+  const height = (tipOf(world, to) + 1) as Height
+  const flood = {
+    ...message,
+    message: { ...message.message, proposal: { ...message.message.proposal, height } },
+    names: message.names.map((name) => ({ ...name, height })),
+  }
+  const before = sends().length
+  for (let n = 0; n < 1_000; n++) world.inject(from, to, flood)
+  world.run(200)
+  const questions = sends()
+    .slice(before)
+    .filter((sent) => sent.message.t === 'wantBody')
+  expect(questions.filter((sent) => sent.to !== from.node).length).toBeLessThanOrEqual(200 / 25)
+  expect(questions.length).toBeGreaterThan(500)
+})
+
+test('[FL7] a small block travels in its messages', () => {
+  const [world, sends] = [twoSites(), recordSends()]
+  writeBlocks(world, 4, LIMITS.unnamedBlockBytes / 2)
+  expect(sends().filter(({ message }) => message.t === 'named' || 'holders' in message)).toEqual([])
+})
+
+describe('a site that catches up', () => {
+  const AWAY = ['c1-n2', 'c2-n2', 'c3-n2', 'c4-n2']
+  const BLOCKS = 20
+
+  /** All masters are at x. Returns the time that y needs, and how often each block has crossed the wire. */
+  function catchUp({ isCompacted = false, ...options }: Partial<WorldOptions> & { isCompacted?: boolean }) {
+    const world = twoSites({ siteOf: (_, node) => (node === 0 ? 'x' : 'y'), ...options })
+    for (const node of AWAY) world.kill(node)
+    writeBlocks(world, BLOCKS)
+    if (isCompacted) submitsUntilAcknowledged(world, 1)
+    for (let n = 0; isCompacted && n < 1.5 * LIMITS.logHeightsKept; n++) submitsUntilAcknowledged(world, 1)
+    world.wire!.mbit = 2
+    const [since, target, sends] = [world.now, tipOf(world, 'c1-n1'), recordSends()]
+    world.host('c1-n2').traitor = options.tamper !== undefined
+    for (const [at, node] of AWAY.entries()) world.after(40 * at, () => world.start(node))
+    const isBack = (node: string) => world.host(node).alive && tipOf(world, node) >= target
+    expect(
+      world.run(60_000, () => AWAY.every(isBack)),
+      describeWorld(world),
+    ).toBe(true)
+    const figures = { ms: world.now - since, copies: crossings(world, sends()) / BLOCKS }
+    expect(
+      world.run(30_000, () => unsettled(world).length === 0),
+      describeWorld(world),
+    ).toBe(true)
+    expect(violations(world)).toEqual([])
+    return figures
+  }
+
+  test.each([
+    ['log entries', false],
+    ['decided blocks', true],
+  ])('[FL7 GU5] gets %s over the wire once', (_, isCompacted) => {
+    expect(catchUp({ isCompacted }).copies).toBeLessThan(1.25)
+  })
+
+  test.each(Object.keys(LIES))('[FL7] gets its blocks although the first neighbour %s', (lie) => {
+    expect(catchUp(lying(LIES[lie]!)).copies).toBeLessThan(2.25)
+  })
+})
+
+describe('a missing link between two masters', () => {
+  test.each([
+    ['small', 'c2-n1', 10],
+    ['small', 'c3-n1', 10],
+    ['large', 'c2-n1', RECORD_BYTES],
+    ['large', 'c3-n1', RECORD_BYTES],
+  ])('[FL8] costs no vote for %s blocks of c1-n1 and %s', (_, other, bytes) => {
+    const world = twoSites()
+    world.cut('c1-n1', other)
+    world.run(1_000)
+    // Each master passes one block on, so that the windows of these links are open.
+    writeBlocks(world, 8, bytes)
+    const [since, first, sends] = [world.now, tipOf(world, 'c1-n1') + 1, recordSends()]
+    writeBlocks(world, 8, bytes)
+    const precommits = sends().flatMap(({ from, message }) => {
+      const isFor = message.t === 'vote' && message.vote.type === 'precommit' && message.vote.block !== null
+      return isFor && message.vote.cluster === from.cluster && message.vote.height >= first
+        ? `${from.cluster} ${message.vote.height}`
+        : []
+    })
+    expect(new Set(precommits).size).toBe(4 * 8)
+    expectUndisturbed(world, since)
+  })
+})
