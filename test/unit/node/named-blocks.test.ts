@@ -1,6 +1,8 @@
 /** Whole networks at two sites: how often a large block crosses the wire, and what a bad neighbour or a missing link costs. */
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import type { Body } from '@baton/shared/formats/named-blocks'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -157,6 +159,17 @@ test('[FL7] a flood of names costs only their sender', () => {
     .filter((sent) => sent.message.t === 'wantBody')
   expect(questions.filter((sent) => sent.to !== from.node).length).toBeLessThanOrEqual(200 / 25)
   expect(questions.length).toBeGreaterThan(500)
+})
+
+test('[FL7] a node pauses after reading a large block, also if the peer has named another', () => {
+  const world = twoSites()
+  const { state } = world.host('c1-n1')
+  const stored = vi.fn(() => new Uint8Array(LIMITS.blockBytes))
+  const unused = { after() {}, send() {}, deliver() {}, feed() {}, endLink() {} }
+  const named = new NamedBlocks({ ...unused, stored, state: () => state, hash: sha256, now: () => 0 })
+  const name = { height: 1 as Height, block: sha256(NOTHING), digest: sha256(NOTHING) }
+  for (let n = 0; n < 100; n++) named.receive(world.host('c2-n1').node, { t: 'wantBody', ...name, isAwaited: false }, 1)
+  expect(stored).toHaveBeenCalledOnce()
 })
 
 test('[FL7] a small block travels in its messages', () => {

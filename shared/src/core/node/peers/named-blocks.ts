@@ -3,7 +3,7 @@
  * on its way to the inbox.
  */
 
-import type { NodeId, SiteId } from '../../../base/ids.ts'
+import type { Height, NodeId, SiteId } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { WantBody } from '../../../formats/named-blocks.ts'
 import type { PeerMessage, ProposalMessage } from '../../../formats/peer-messages.ts'
@@ -85,13 +85,18 @@ export class NamedBlocks {
     }
   }
 
-  /** Returns the length of the block. */
+  /** Returns how many bytes it has sent, or has read in vain. */
   #answer(to: NodeId, question: WantBody): number {
     const { digest, isAwaited } = question
     if (isAwaited) this.#names.noteAsked(to, question)
-    const bytes = findBlock(this.#ports, question) ?? this.#fetches.partOf(digest)
+    let read: Uint8Array | null | undefined
+    const stored = (height: Height) => {
+      read = this.#ports.stored(height)
+      return read
+    }
+    const bytes = findBlock({ ...this.#ports, stored }, question) ?? this.#fetches.partOf(digest)
     const answer = bytes !== null ? 'here' : this.#fetches.promises(to, question) ? 'coming' : 'lacking'
     this.#ports.send(to, { t: 'body', digest, isAwaited, answer, bytes: bytes ?? NO_BYTES })
-    return bytes?.length ?? 0
+    return Math.max(bytes?.length ?? 0, read?.length ?? 0)
   }
 }
