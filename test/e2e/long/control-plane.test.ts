@@ -177,7 +177,7 @@ test('[LM2, LM3] with few open files, more unfinished and abandoned requests tha
 })
 
 /** A control plane that has stored no grant yet. */
-async function onSmallDisk(name: string, env = process.env) {
+async function onSmallDisk(name: string) {
   const own = join(folder, name)
   const bytes = 32 * 2 ** 20
   onTestFinished(mountDisk(own, bytes))
@@ -186,7 +186,7 @@ async function onSmallDisk(name: string, env = process.env) {
   const address = `127.0.0.1:${await freePort()}`
   const url = `http://${address}`
   const words = ['control-plane', 'run', own, '--authority-key', join(own, 'authority.key.json'), '--listen', address]
-  start([BATON, ...words], folder, env)
+  start([BATON, ...words], folder)
   const check = () => baton('control-plane', 'check', url, '--genesis', join(own, 'genesis.json'))
   const reserve = () => statSync(join(own, 'data', RESERVE_FILE)).size / (bytes / 4)
   await expect.poll(check, SOON).toMatchObject({ status: 0 })
@@ -221,13 +221,12 @@ test('[RG14] while another program keeps filling the disk, `control-plane check`
   expect(await health()).toBe(200)
 }, 240_000)
 
-test('[RG14] without space of its own, a control plane on a full disk is unhealthy, and stores a grant from its reserve', async () => {
-  const { check, reserve, registry, fill, health, free } = await onSmallDisk('full', { ...process.env, PATH: folder })
+test('[RG14] while its disk is full, a control plane stays healthy and stores a grant, and afterwards has its whole reserve', async () => {
+  const { check, reserve, registry, fill, health, free } = await onSmallDisk('full')
   fill()
-  await expect.poll(health, SOON).toBe(507)
-  expect((await check()).output).toMatch(/disk of the control plane is full/)
+  await expect.poll(check, SOON).toMatchObject({ output: expect.stringMatching(/WRONG +disk/) })
+  expect(await health()).toBe(200)
   await expect.poll(registry, SOON).toMatchObject({ state: { epoch: 1 } })
-  expect(reserve()).toBeLessThan(1)
   free()
   await expect.poll(reserve, SOON).toBe(1)
   await expect.poll(check, SOON).toMatchObject({ status: 0 })
@@ -245,8 +244,8 @@ async function network(members: number, name = `m${members}`): Promise<string> {
   return out
 }
 
-function start(args: readonly string[], cwd: string, env = process.env): ChildProcess {
-  const child = spawn(process.execPath, args, { cwd, env, stdio: 'ignore' })
+function start(args: readonly string[], cwd: string): ChildProcess {
+  const child = spawn(process.execPath, args, { cwd, stdio: 'ignore' })
   started.push(child)
   return child
 }

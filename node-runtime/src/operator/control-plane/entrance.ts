@@ -141,9 +141,10 @@ const UNAVAILABLE = new BatonError('UNREACHABLE', 'the control plane does not an
 
 const DISK_FULL = new BatonError(
   'STORAGE_FULL',
-  'the disk of the control plane is full, so it cannot store a decision',
+  'the disk of the control plane is full or refuses writes, so it cannot store a decision',
   {
-    remedy: 'free space on the disk of its data folder, or let its address lead to a spare',
+    remedy:
+      'free space on the disk of its data folder, check its quota and its mount, or let its address lead to a spare',
   },
 )
 

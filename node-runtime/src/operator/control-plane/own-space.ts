@@ -1,21 +1,25 @@
 /**
  * RG14: allocates blocks behind the end of workerd's databases and journals. SQLite then writes into space that no other program can take. Sizes and
- * contents stay as they are, so this is safe while workerd runs. Node has no call for it, so it needs `fallocate` of util-linux.
+ * contents stay as they are, so this is safe while workerd runs. Node has no call for it, so koffi calls the C library.
  */
 
-import { execFile } from 'node:child_process'
-import { readdir, stat } from 'node:fs/promises'
+import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { loadKoffi } from '../../platform/program/koffi.ts'
 
 const MIB = 2 ** 20
 /** SQLite writes a journal from its start again after 1,000 pages. A small volume gives each file only a part of itself. */
 const JOURNAL = { bytes: 4.25 * MIB, part: 1 / 16 }
 const AHEAD = { bytes: MIB, part: 1 / 128 }
-const ALLOCATE_MS_MAX = 10_000
+/** FALLOC_FL_KEEP_SIZE */
+const KEEP_SIZE = 1
+
+type Fallocate = (file: number, mode: number, offset: number, bytes: number) => Promise<unknown>
 
 export class OwnSpace {
   readonly #folder: string
+  readonly #fallocate = loadFallocate()
   /** What was last asked for each file in vain. Some systems allocate nothing ahead. */
   readonly #inVain = new Map<string, string>()
 
@@ -43,7 +47,7 @@ export class OwnSpace {
       const attempt = `${file.ino} ${Math.floor(wanted / ahead)}`
       if (wanted - owned > ahead / 4 && wanted - owned < free / 2 && this.#inVain.get(path) !== attempt) {
         free -= wanted - owned
-        owned = await allocate(path, wanted)
+        owned = await allocate(this.#fallocate, path, wanted)
         if (owned < wanted) this.#inVain.set(path, attempt)
       }
       if (least > 0 && owned - file.size < ahead / 2) hasSpace = false
@@ -52,12 +56,17 @@ export class OwnSpace {
   }
 }
 
-/** Resolves to the bytes that the file owns afterwards. With `--keep-size`, the command creates no file. */
-async function allocate(path: string, bytes: number): Promise<number> {
-  const words = ['--keep-size', '--length', String(bytes), '--', path]
-  await promisify(execFile)('fallocate', words, { timeout: ALLOCATE_MS_MAX }).catch(() => undefined)
-  return stat(path).then(
-    ({ blocks }) => blocks * 512,
-    () => 0,
-  )
+/** Null where the call does not exist. Both released architectures have offsets of 64 bits. */
+function loadFallocate(): Fallocate | null {
+  const libc = process.platform === 'linux' ? loadKoffi()?.load(null) : undefined
+  const call = libc?.func('int fallocate(int, int, int64_t, int64_t)')
+  return call === undefined ? null : (promisify(call.async) as Fallocate)
+}
+
+/** Resolves to the bytes that the file owns afterwards. Closing it releases no lock, because workerd is another process. */
+async function allocate(fallocate: Fallocate | null, path: string, bytes: number): Promise<number> {
+  await using file = await open(path, 'r+').catch(() => null)
+  if (file === null) return 0
+  await fallocate?.(file.fd, KEEP_SIZE, 0, bytes)
+  return (await file.stat()).blocks * 512
 }

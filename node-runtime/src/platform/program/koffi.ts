@@ -1,4 +1,4 @@
-/** Loads the optional package that calls functions of C libraries. Only child processes of a node use it. */
+/** Loads the optional package that calls functions of C libraries. A node uses it only in child processes. */
 import { createRequire } from 'node:module'
 
 export type Koffi = typeof import('koffi')
