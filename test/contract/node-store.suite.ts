@@ -113,6 +113,15 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
       expect(store.load()).toMatchObject({ resyncNeeded: false, reshape: null })
     })
 
+    test('[EL6, RG13] keeps that the disk of a marked node is intact, until the next mark', () => {
+      commit({ kind: 'resync', needed: true, why: 'a wrong result', isDiskIntact: true })
+      reopen()
+      expect(store.load().isDiskIntact).toBe(true)
+      commit({ kind: 'resync', needed: true, why: 'a backup' })
+      reopen()
+      expect(store.load().isDiskIntact).toBeUndefined()
+    })
+
     test('[EL5] keeps the answered challenges after a commit and a restart, the latest ones last', () => {
       commit({ kind: 'challenges', challenges: ['first'] }, { kind: 'challenges', challenges: ['first', 'second'] })
       store.apply([{ kind: 'challenges', challenges: ['never committed'] }])

@@ -42,7 +42,7 @@ export class MemoryDisk {
   crossed: Token | null = null
   promised: StoredNode['promised']
   view: StoredNode['view']
-  resync = { needed: false, why: '' }
+  resync: { needed: boolean; why: string; isDiskIntact?: true | undefined } = { needed: false, why: '' }
   tip = 0 as Height
   readonly masterships = new Map<ClusterId, Mastership>()
   readonly blocks = new Map<Height, StoredBlock>()
@@ -105,6 +105,7 @@ export class MemoryStore implements NodeStore {
       crossed,
       resyncNeeded: resync.needed,
       resyncWhy: resync.why,
+      isDiskIntact: resync.isDiskIntact,
     }
   }
 
@@ -206,7 +207,7 @@ export class MemoryStore implements NodeStore {
         this.#set('crossed', write.token)
         break
       case 'resync':
-        this.#set('resync', { needed: write.needed, why: write.why })
+        this.#set('resync', { needed: write.needed, why: write.why, isDiskIntact: write.isDiskIntact })
         break
       case 'entry':
         this.#append(write.entry)

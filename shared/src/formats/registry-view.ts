@@ -92,6 +92,8 @@ export interface LastClean {
   readonly syncSet: readonly NodeId[]
   /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). They must be read too, but end no recovery alone. */
   readonly short?: readonly NodeId[] | undefined
+  /** RG13: a restore has lost which logs seemed incomplete, so there is no fallback. */
+  readonly needsAll?: boolean | undefined
 }
 
 /** The registry of one cluster as nodes and operators see it. */

@@ -115,7 +115,9 @@ export const registryViewSchema = z.object({
   members: z
     .array(nodeViewSchema.extend({ expiresAt: id.unixMs.optional(), revoked: z.literal(true).optional() }))
     .max(LIMITS.nodesPerCluster),
-  lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }).nullable(),
+  lastClean: z
+    .object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional(), needsAll: z.boolean().optional() })
+    .nullable(),
   overruled: id.token.nullable().optional(),
   fencedAt: id.unixMs.optional(),
   bars: id.nodeIds,

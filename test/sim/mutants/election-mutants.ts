@@ -41,7 +41,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       'resync-not-persisted',
       'a restart forgets that the node must re-sync',
       'node/log/resync.ts',
-      "  step.write.push({ kind: 'resync', needed: true, why })\n",
+      "  step.write.push({ kind: 'resync', needed: true, why, ...(cause === 'chain' && { isDiskIntact: true }) })\n",
       '',
       { focus: ['loseEveryDisk', 'restart'], network: [4, 1], safetyMs: 6_000, loadEveryMs: 200 },
     ),

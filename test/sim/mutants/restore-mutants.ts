@@ -153,11 +153,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     off(OFFER, 'unable.length > 0'),
     [RESTORE, 'restore?.only !== undefined', 'true'],
   ),
-  defect('emptied-standby-skipped', 'a restore does not miss the disk of an emptied node', sceneSpec('hiddenMaster'), [
-    BEST,
-    '!provesGrant(restore.shown.get(node))',
-    '!restore.shown.has(node)',
-  ]),
+  defect(
+    'emptied-standby-skipped',
+    'a restore does not miss the disk of an emptied node',
+    sceneSpec('emptiedStandby'),
+    [BEST, '!provesGrant(restore.shown.get(node))', '!restore.shown.has(node)'],
+  ),
   defect('hearsay-proves', 'an emptied node shows a grant that its peer has told it', sceneSpec('hiddenMaster'), [
     BEST,
     ' && shown.memory?.hearsay === undefined',
@@ -170,8 +171,29 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ]),
   defect('resync-blocks-restore', 'a standby that re-syncs shows no grant', sceneSpec('resyncingStandby'), [
     MEMORY,
-    " && restart.phase.kind === 'asking'",
+    " && !log.isDiskIntact && restart.phase.kind === 'asking'",
     '',
+  ]),
+  defect('wrong-result-empties', 'a restart with a wrong result counts as a lost disk', sceneSpec('restartedResync'), [
+    MEMORY,
+    ' && !log.isDiskIntact',
+    '',
+  ]),
+  defect('emptied-outsider-skipped', 'only the sync set can have had a hidden master', sceneSpec('unheardAddition'), [
+    BEST,
+    'return answered.filter(',
+    'return syncSet.filter(',
+  ]),
+  defect(
+    'witnesses-sampled-once',
+    'a restore ends although its witnesses were away at the promise',
+    sceneSpec('lostWitness'),
+    off(RESTORE, 'unwitnessed(restore, best).length > 0'),
+  ),
+  defect('short-log-forgotten', 'a mark from the view of a claim allows a fallback', sceneSpec('forgottenShortLog'), [
+    ADOPT,
+    '{ ...mark, needsAll: true }',
+    'mark',
   ]),
   defect('basis-not-stored', 'a node that recovers does not store the view of its claim', sceneSpec('unheardMark'), [
     MEMORY,

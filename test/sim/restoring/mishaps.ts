@@ -142,7 +142,7 @@ export const MISHAPS = {
     play.run(3_000, () => (to.state.registry as Created).frozen !== null)
     if (random.chance(0.5)) play.awaitPromise()
     if (!world.watch.assumption.allowsLossOf(host)) return
-    play.needsOperator = (world.clusters.length === 1 && play.registry.syncSet.includes(host.node)) || !play.isWhole()
+    play.needsOperator = world.clusters.length === 1 || !play.isWhole()
     play.kill([host])
     play.run(150)
     world.wipe(host.node)

@@ -2,6 +2,7 @@
 import type { Ms } from '@baton/shared/base/ids'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
+import type { Created } from '@baton/shared/core/mastership/registry/types'
 import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import type { Host } from '../../support/world/host.ts'
@@ -28,7 +29,8 @@ export const SCENES = {
       empty(play, play.standby)
       play.point(to)
       play.start()
-      play.demand('RG13 the cluster is whole again', () => play.deciding === to && play.isWhole())
+      play.demand('RG13 the cluster recovers', () => play.deciding === to && play.registry.recovery !== null)
+      play.demand('RG13 the cluster is whole again', () => play.isWhole())
       HISTORIES.failover(play)
     },
   },
@@ -39,18 +41,45 @@ export const SCENES = {
       const { master, standby } = play
       play.kill([master])
       play.demandVote('a failover works')
+      demandOperator(play, standby)
+    },
+  },
+  unheardAddition: {
+    title: '[RG13] the only member does not go on by itself when an emptied node may have joined the sync set unseen',
+    network: [1, 2],
+    play(play) {
+      const { master, standby, world } = play
+      HISTORIES.removal(play)
+      play.start()
+      world.run(10_000, () => isStandby(play, standby))
+      play.kill([master])
+      play.demandVote('a failover works')
+      demandOperator(play, standby)
+    },
+  },
+  lostWitness: {
+    title: '[RG13, RC3] a restore beside an emptied standby needs no operator when a link drops at the promise',
+    network: [2, 2],
+    play(play) {
+      const { world, stage, hosts } = play
       const to = play.deciding.another(null)
+      const others = stage.hosts.filter((host) => !hosts.includes(host))
       play.stopAllBut(to)
-      empty(play, standby)
+      empty(play, play.standby)
       play.point(to)
       play.start()
-      forbid(play, 'RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
-      const advice = whyStill(to.state as Parameters<typeof whyStill>[0], to.clock.now())
-      play.demand(
-        'RG13 status names the disk',
-        () => /c1-n2 may have been master.*accept-incomplete/.test(`${advice}`),
-        0,
-      )
+      world.run(10_000, () => (to.state.registry as Created).restore !== null)
+      const delayed: (() => void)[] = []
+      to.delayed = delayed
+      play.kill(others)
+      world.freeze(play.master.node)
+      world.run(50)
+      to.delayed = null
+      world.thaw(play.master.node)
+      for (const deliver of delayed) deliver()
+      play.run(2_000)
+      play.start(others)
+      play.demand('RG13 the cluster is whole again', () => play.deciding === to && play.isWhole(), 60_000)
     },
   },
   resyncingStandby: {
@@ -64,6 +93,49 @@ export const SCENES = {
       play.point(to)
       play.demand('RG13 the registry is restored', () => play.deciding === to && play.registry.recovery === null)
       play.demandVote('the master goes on')
+    },
+  },
+  restartedResync: {
+    title: '[RG13, EL6] a standby that restarts with a wrong result does not count as emptied',
+    network: [1, 2],
+    play(play) {
+      const { standby } = play
+      const to = play.deciding.another(null)
+      play.stopAllBut(to)
+      miscount(play, [standby])
+      play.demand('the mark is stored', () => standby.disk.resync.needed)
+      play.kill([standby])
+      play.point(to)
+      play.start()
+      play.demand('RG13 the registry is restored', () => play.deciding === to && play.registry.recovery === null)
+      play.demandVote('the master goes on')
+    },
+  },
+  forgottenShortLog: {
+    title: '[RG13, RC3] a log that seemed short allows no fallback, although the registry that knew it is lost',
+    network: [1, 2],
+    play(play) {
+      const { master, standby, world, deciding } = play
+      const copy = standby.disk.copy()
+      play.demandVote('the log grows')
+      play.run(3_000)
+      play.kill()
+      play.run(150)
+      standby.putBack(copy)
+      play.start([standby])
+      world.run(60_000, () => play.master === standby)
+      play.demand('the log seems short', () => `${play.registry.recovery?.lastClean.short}` === standby.node, 0)
+      const to = deciding.another(null)
+      play.point(to)
+      play.stopAllBut(to)
+      standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
+      play.run(100)
+      play.start()
+      world.run(10_000, () => play.deciding === to)
+      play.kill([master])
+      forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
+      play.start()
+      play.demand('RC3 all logs end the recovery', () => play.isWhole())
     },
   },
   unheardMark: {
@@ -242,6 +314,17 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
       forbid(play, `GU8 no node copies a state ${when}`, 25_000, () => repaired.length > 0)
     },
   }
+}
+
+function demandOperator(play: Play, standby: Host): void {
+  const to = play.deciding.another(null)
+  play.stopAllBut(to)
+  empty(play, standby)
+  play.point(to)
+  play.start()
+  forbid(play, 'RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
+  const advice = whyStill(to.state as Parameters<typeof whyStill>[0], to.clock.now())
+  play.demand('RG13 status names the disk', () => /c1-n2 may have been master.*accept-incomplete/.test(`${advice}`), 0)
 }
 
 function forbid(play: Play, rule: string, forMs: number, happens: () => boolean): void {

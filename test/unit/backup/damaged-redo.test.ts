@@ -71,6 +71,21 @@ test('[SG3, BK7] the log is not read from a folder that is in use, or lacks its 
   expect(() => storedNodes(incomplete)).toThrow('is incomplete')
 })
 
+test('[BK7, RG13] a folder whose mark says that it has lost nothing needs its latest commits', () => {
+  const [folder, copy] = [temporaryFolder(), temporaryFolder()]
+  const first = openSqliteStore({ folder })
+  first.apply([{ kind: 'resync', needed: true, why: 'a wrong result', isDiskIntact: true }])
+  first.commit()
+  first.close()
+  const store = openSqliteStore({ folder })
+  store.apply([{ kind: 'nodes', nodes: NODES }])
+  store.commit()
+  cpSync(folder, copy, { recursive: true })
+  store.close()
+  rmSync(join(copy, REDO_FILES[0]))
+  expect(() => openSqliteStore({ folder: copy })).toThrow('is incomplete')
+})
+
 test('[BK7] only an incomplete backup takes the tables alone, and only if the latest commits cannot be stored', async () => {
   const folder = withDamagedPage()
   await expect(backUp(folder, false)).rejects.toEqual(DAMAGED)

@@ -60,7 +60,7 @@ test('[EL6 GU4] a node whose master logs an invalid certificate is not electable
   const refused = { kind: 'certified', height, block, ok: false, why: 'no signature is right', facts } as const
   const step = nodeStep({ ...host.state, log: { ...host.state.log, decided } }, refused, contextOf(world, host))
   expect(step.state.log.resync).toContain('no signature is right')
-  expect(step.write).toContainEqual({ kind: 'resync', needed: true, why: step.state.log.resync })
+  expect(step.write).toContainEqual({ kind: 'resync', needed: true, why: step.state.log.resync, isDiskIntact: true })
   expect(step.events).toContainEqual({ kind: 'certificate-refused', height, why: 'no signature is right' })
   expect(step.state.log.catchUp).toMatchObject({ target: height })
 })

@@ -28,7 +28,8 @@ export function waitOf(state: NodeState, now: Instant): Wait | null {
 /** Who begins the recovery, or ends the one that has begun. */
 function recoveryOf(state: NodeState): Wait['recovery'] {
   const { config, recovery } = state
-  if (policyIn(config, config.election.cluster)?.recovery !== 'automatic') return 'operator'
+  if (policyIn(config, config.election.cluster)?.recovery !== 'automatic' || lastClean(state)?.needsAll)
+    return 'operator'
   const isAutomatic = recovery === null ? config.signs !== true || couldFence(state) : mayFallBack(state)
   return isAutomatic ? 'automatic' : 'signer'
 }

@@ -32,6 +32,7 @@ export function loadNode(folder: string, stored: StoredView, keepsLongLog = true
     crossed: promises.crossed ?? null,
     resyncNeeded: promises.resync?.needed ?? false,
     resyncWhy: promises.resync?.why ?? '',
+    isDiskIntact: promises.resync?.isDiskIntact,
   }
 }
 

@@ -27,7 +27,7 @@ export interface Promises {
   readonly reshape: RecordedReshape | null
   readonly recovered: Token
   readonly crossed: Token
-  readonly resync: { readonly needed: boolean; readonly why: string }
+  readonly resync: { readonly needed: boolean; readonly why: string; readonly isDiskIntact?: true }
 }
 
 const MASTERSHIP = 'mastership/'
@@ -58,7 +58,11 @@ export function promiseOf(write: PromisedWrite): readonly [name: string, value: 
     case 'crossed':
       return named(write.kind, write.token)
     case 'resync':
-      return named('resync', { needed: write.needed, why: write.why })
+      return named('resync', {
+        needed: write.needed,
+        why: write.why,
+        ...(write.isDiskIntact && { isDiskIntact: true }),
+      })
     case 'resetLog':
     case 'compact':
       return named('base', write.base)

@@ -56,13 +56,15 @@ export function* redoWrites(
 }
 
 /**
- * BK7: refuses the tables of a running or crashed node if a file with later commits is missing. A log that is marked as incomplete promises nothing.
+ * BK7: refuses the tables of a running or crashed node if a file with later commits is missing. A disk that is marked as incomplete promises nothing.
  * @param files as for `redoWrites`
  * @throws BatonError STORAGE_DAMAGED
  */
 export function requireLatestCommits(database: DatabaseSync, folder: string, files = readRedoFiles(folder)): void {
   const lack = redoMark(database) === null ? null : usingRecords(folder, () => lackOf(database, files))
-  if (lack === null || promisesIn(promiseTable(database, folder).readAll()).resync?.needed === true) return
+  if (lack === null) return
+  const { resync } = promisesIn(promiseTable(database, folder).readAll())
+  if (resync?.needed && !resync.isDiskIntact) return
   const why = 'The node was not stopped in order, so acknowledged transactions and votes may be missing here'
   throw new BatonError('STORAGE_DAMAGED', `${folder} is incomplete: ${lack}. ${why}`, {
     remedy:

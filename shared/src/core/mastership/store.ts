@@ -40,7 +40,7 @@ export type PromiseWrite =
   /** The newest sync-set statement that the registry has recorded (RG8, ID4); null once a grant has outdated it. */
   | { readonly kind: 'reshape'; readonly reshape: RecordedReshape | null }
   /** EL6: whether this node must re-sync before it can be elected, and why. */
-  | { readonly kind: 'resync'; readonly needed: boolean; readonly why: string }
+  | { readonly kind: 'resync'; readonly needed: boolean; readonly why: string; readonly isDiskIntact?: true }
 
 export interface LogReader {
   /** Entries with `from <= index <= to` in order, as many as fit into `maxBytes`, but at least one if one exists. */

@@ -128,6 +128,7 @@ export function openNode(
       required: stored.required,
       reshape: stored.reshape,
       resync: stored.resyncNeeded ? stored.resyncWhy : null,
+      isDiskIntact: stored.isDiskIntact === true,
       recovered: stored.recovered,
       crossed: stored.crossed,
     },

@@ -32,6 +32,7 @@ export interface StoredNode {
   readonly crossed: Token | null
   readonly resyncNeeded: boolean
   readonly resyncWhy: string
+  readonly isDiskIntact?: true | undefined
 }
 
 export interface NodeStore extends ChainReader, LogReader {

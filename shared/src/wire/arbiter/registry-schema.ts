@@ -51,7 +51,14 @@ const registrySchema = z.discriminatedUnion('status', [
     syncSetVersion: id.version,
     coming: id.nodeId.nullable(),
     recovery: z
-      .object({ lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }) })
+      .object({
+        lastClean: z.object({
+          token: id.token,
+          syncSet: id.nodeIds,
+          short: id.nodeIds.optional(),
+          needsAll: z.boolean().optional(),
+        }),
+      })
       .nullable(),
     orders: z.array(orderViewSchema).max(LIMITS.activeOrders),
     ordersSeen: z.array(id.nonce).max(LIMITS.ordersRemembered),

@@ -59,7 +59,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   const continued = continuesChain(step.state.chain, block, facts.masterships, hash)
   if (!continued.ok) {
     const { fault, why } = continued
-    markResync(step, `block ${height} differs from this node's chain: ${why}`)
+    markResync(step, `block ${height} differs from this node's chain: ${why}`, 'chain')
     if (noteDiffering(step, height, fault)) step.events.push({ kind: 'differs-from-certificate', height, fault, why })
     return
   }
@@ -147,7 +147,7 @@ export function receiveCertified(step: CurrentStep, input: Extract<NodeInput, { 
   if (!input.ok) {
     // The log has a decision without a valid certificate, so nothing in it can be trusted (EL6).
     step.events.push({ kind: 'certificate-refused', height: input.height, why: input.why })
-    markResync(step, `certificate of height ${input.height}: ${input.why}`)
+    markResync(step, `certificate of height ${input.height}: ${input.why}`, 'chain')
     startCatchUp(step, input.height)
     return
   }

@@ -31,7 +31,7 @@ export function compareDecided(step: CurrentStep, { height, block }: CommitCerti
 }
 
 function markGivenUp(step: CurrentStep, height: Height, why: string): void {
-  markResync(step, `block ${height} differs from this node's chain`)
+  markResync(step, `block ${height} differs from this node's chain`, 'chain')
   noteGivenUp(step, height)
   step.events.push({ kind: 'chain-given-up', height, why })
 }

@@ -4,11 +4,14 @@ import { sameToken } from '../../../base/ids.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { isCurrent, lacksBlocks, type NodeState } from '../state.ts'
 
-/** Notes, also on disk, that this node must re-sync before it may be elected. */
-export function markResync(step: CurrentStep, why: string): void {
+/**
+ * Notes, also on disk, that this node must re-sync before it may be elected.
+ * @param cause `chain`: its blocks or results are wrong, and its disk has forgotten nothing (RG13)
+ */
+export function markResync(step: CurrentStep, why: string, cause: 'disk' | 'chain' = 'disk'): void {
   if (step.state.log.resync !== null) return
-  setLog(step, { resync: why })
-  step.write.push({ kind: 'resync', needed: true, why })
+  setLog(step, { resync: why, isDiskIntact: cause === 'chain' })
+  step.write.push({ kind: 'resync', needed: true, why, ...(cause === 'chain' && { isDiskIntact: true }) })
 }
 
 /** The log counts as complete from here on. */

@@ -158,6 +158,8 @@ export interface LogState {
   readonly backOffs: ReadonlyMap<NodeId, BackOff>
   /** EL6: why this node must re-sync before it may be elected; null when it need not. */
   readonly resync: string | null
+  /** RG13: that reason is no lost write, so the node still has its highest grant. */
+  readonly isDiskIntact: boolean
   readonly catchUp: CatchUp | null
   /** The highest height whose block was fetched. */
   readonly fetchedUpTo: number

@@ -84,6 +84,7 @@ function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
 /** Whether the cluster may end a recovery with some logs missing. A signer that cannot fence (SG9) leaves that to its operator, unless no other member has its votes. */
 export function mayFallBack(state: NodeState): boolean {
   const { config } = state
+  if (lastClean(state)?.needsAll) return false
   if (config.signs === true && !neverSignsAlone(state) && membersNow(state).length > 1) return false
   return policyIn(config, config.election.cluster)?.recovery === 'automatic'
 }

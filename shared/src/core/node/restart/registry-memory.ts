@@ -11,13 +11,13 @@ import { linkedMasters, reachesQuorum } from '../peers/masters.ts'
 import { knownNodes, type NodeState } from '../state.ts'
 
 /**
- * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. A node that must re-sync may have lost its disk
- * (EL6). So its grant is only hearsay until it has been told the highest token (RG2).
+ * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. If a node must re-sync because of its disk
+ * (EL6), its grant is only hearsay until it has been told the highest token (RG2).
  */
 export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority, { t: 'shown' }> {
   const { config, peers, election, log, restart } = state
   const known = peers.masterships.get(config.election.cluster)
-  const own = log.resync !== null && restart.phase.kind === 'asking' ? undefined : known
+  const own = log.resync !== null && !log.isDiskIntact && restart.phase.kind === 'asking' ? undefined : known
   const reshape = own && log.reshape && sameToken(log.reshape.reshape, own) ? log.reshape.statement : null
   const nodes = [...new Set(knownNodes(state))]
     .filter((node) => !election.revoked.has(node))

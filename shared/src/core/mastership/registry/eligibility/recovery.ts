@@ -59,7 +59,7 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   })
   if (short.length === 0) return registry.recovery ?? { lastClean: clean }
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
-  return { lastClean: { token: clean.token, syncSet, short: [...(clean.short ?? []), ...short] } }
+  return { lastClean: { ...clean, syncSet, short: [...(clean.short ?? []), ...short] } }
 }
 
 /** RG13: the mark of a recovering grant, from the view on which its claim was based; null for any other view. It does not say which logs seemed short. */

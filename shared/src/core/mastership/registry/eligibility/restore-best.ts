@@ -48,6 +48,18 @@ export function bestOf(registry: Created): Best | null {
   return { grant, syncSet, version, doubt: conflict ?? waits, emptied }
 }
 
+/**
+ * RG13: the nodes that may have been master unseen on a disk that is lost, while no other member could tell. The sync set is not enough: its master may
+ * not have heard of an addition. A recovery beside an emptied node needs the witnesses of a node whose log counts.
+ */
+export function unwitnessed({ shown }: Restore, { syncSet, emptied }: Best): readonly NodeId[] {
+  const answered = [...shown.keys()]
+  const intact = syncSet.filter((node) => !emptied.includes(node))
+  const asked = emptied.length > 0 && intact.length > 0 ? intact : answered
+  if (asked.some((node) => shown.get(node)?.memory?.hasWitnesses)) return []
+  return answered.filter((node) => !provesGrant(shown.get(node)))
+}
+
 function provesGrant(shown: Shown | undefined): boolean {
   return shown !== undefined && shown.grant !== null && shown.memory?.hearsay === undefined
 }

@@ -76,7 +76,7 @@ export function waitLines(registry: FoundedRegistry, hearing: Hearing, context: 
 /** For a master that is silent, or from before 0.3.0. Which logs it has read is not known. */
 function recordedRecovery({ master, recovery, policy }: FoundedRegistry): Wait | null {
   if (recovery === null) return null
-  const { syncSet, short = [] } = recovery.lastClean
+  const { syncSet, short = [], needsAll } = recovery.lastClean
   const away = [...syncSet, ...short].filter((node) => node !== master)
-  return { kind: 'recovery', on: away, away, arbiter: true, recovery: policy.recovery }
+  return { kind: 'recovery', on: away, away, arbiter: true, recovery: needsAll ? 'operator' : policy.recovery }
 }

@@ -137,7 +137,11 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   if (!grant.recovering) return null
   if (view && sameToken(view, grant)) return view.lastClean && { lastClean: view.lastClean }
   // A master that has stored only the view of its claim has not ended this recovery.
-  return { lastClean: markFromBasis(own, grant) ?? { token: tokenIn(grant), syncSet: [] } }
+  const mark = markFromBasis(own, grant)
+  if (mark === null) return { lastClean: { token: tokenIn(grant), syncSet: [] } }
+  // Any of these logs may have seemed short to the earlier registry, so none ends the recovery alone.
+  const isOneLog = mark.syncSet.length + (mark.short?.length ?? 0) === 1
+  return { lastClean: isOneLog ? { token: mark.token, syncSet: [] } : { ...mark, needsAll: true } }
 }
 
 function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {

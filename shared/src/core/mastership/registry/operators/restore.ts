@@ -8,7 +8,7 @@ import type { OrderView } from '../../../../formats/registry-view.ts'
 import type { Grant, Reshape } from '../../../../formats/statements/types.ts'
 import { isNewer } from '../../election/known.ts'
 import { contradicted } from '../eligibility/freeze.ts'
-import { bestOf, named, unanswered } from '../eligibility/restore-best.ts'
+import { bestOf, named, unanswered, unwitnessed } from '../eligibility/restore-best.ts'
 import type { RegistryEvent, RegistryEvidence, RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
 import type { Created, RegistryState, Restore, Shown } from '../types.ts'
@@ -122,12 +122,20 @@ export function endOf(registry: Created) {
   const { restore, offer } = registry
   if (restore === null || (offer !== undefined && unanswered(registry, restore).length > 0)) return null
   const best = bestOf(registry)
+  const isByItself = offer !== undefined && restore.only === undefined
+  // A disk or a link was lost since the offer. A frozen registry keeps asking, and then makes the next one.
+  if (isByItself && best !== null && unwitnessed(restore, best).length > 0) {
+    const why = 'a node has lost its disk, and no other member was linked at the promise'
+    const version = (registry.version + 1) as Version
+    const frozen: Created = { ...registry, version, frozen: why, restoresItself: true, restore: null }
+    return { event: 'frozen', registry: frozen, about: { why } } as const
+  }
   if (best?.doubt === null) {
     const who = best.grant.node
     const why = `all nodes of the sync set of ${who} have shown their grants, and none is newer. Repeat any eviction or pause that ${who} has not seen`
     return { event: 'restored', registry: adopt(registry, best), about: { who, why } } as const
   }
-  if (offer !== undefined && restore.only === undefined && best?.emptied.length) {
+  if (isByItself && best?.emptied.length) {
     const why = `all nodes have answered, but the cluster recovers: ${named(best.emptied)} may have lost a later grant with a disk`
     return { event: 'restored', registry: adoptEmptied(registry, best), about: { why } } as const
   }

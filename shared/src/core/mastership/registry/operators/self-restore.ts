@@ -7,7 +7,7 @@ import type { Generation, Instant, NodeId } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { stepOf } from '../../../../base/step.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
-import { bestOf, named, unanswered } from '../eligibility/restore-best.ts'
+import { bestOf, named, unanswered, unwitnessed } from '../eligibility/restore-best.ts'
 import type { RegistryContext, RegistryInput, RegistrySend, RegistryStep } from '../messages.ts'
 import { registerNode } from '../nodes/registration.ts'
 import { changed, eventOf, followedBy } from '../outcome.ts'
@@ -116,9 +116,11 @@ function offerObstacle({ registry, hearing }: State, now: Instant): string | nul
   const unable = present.filter((node) => restore.shown.get(node)?.memory === undefined)
   if (unable.length > 0)
     return `It needs a promise of ${named(unable)}. Nodes before 0.6.0 give none: for them, stop any other control plane, and ${byHand}`
-  const { doubt = 'no node has shown a grant', emptied = [] } = bestOf({ ...registry, restore }) ?? {}
-  if (emptied.length === 0) return doubt && `All nodes answer, but their disks lack something (${doubt}): ${byHand}`
-  if (heard.some(([, { memory }]) => memory?.hasWitnesses)) return null
+  const best = bestOf({ ...registry, restore })
+  if (best === null || (best.doubt !== null && best.emptied.length === 0))
+    return `All nodes answer, but their disks lack something (${best?.doubt ?? 'no node has shown a grant'}): ${byHand}`
+  const emptied = unwitnessed(restore, best)
+  if (emptied.length === 0) return null
   const unknown = `${named(emptied)} may have been master alone on a disk that is lost, and no other member could tell`
   return `All nodes answer, but ${unknown}. Put that disk back, or start the other members. Otherwise ${byHand}`
 }
