@@ -2,6 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
+import { ERROR_CODES } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { ALERTS } from '@baton/shared/insight/alerts'
 import { build, type Plugin } from 'esbuild'
@@ -121,6 +122,21 @@ const shortAlerts: Plugin = {
   },
 }
 
+/** The page only asks whether a code exists, and needs neither owners nor statuses. */
+const shortErrors: Plugin = {
+  name: 'short-errors',
+  setup({ onLoad }) {
+    const codes = Object.fromEntries(Object.keys(ERROR_CODES).map((code) => [code, null]))
+    onLoad({ filter: /base.errors\.ts$/ }, ({ path }) => ({
+      loader: 'ts',
+      contents: readFileSync(path, 'utf8').replace(
+        /(?<=^export const ERROR_CODES = )\{.*?^\}/ms,
+        JSON.stringify(codes),
+      ),
+    }))
+  },
+}
+
 const { outputFiles, metafile } = await build({
   absWorkingDir: ROOT,
   entryPoints: ['main.tsx', 'style.css', 'icon.svg'].map((name) => join(PAGE, name)),
@@ -136,7 +152,7 @@ const { outputFiles, metafile } = await build({
   write: false,
   metafile: true,
   logLevel: 'error',
-  plugins: [ownCryptography, smallCbor, shortAlerts, usedMembers, smallZod],
+  plugins: [ownCryptography, smallCbor, shortAlerts, shortErrors, usedMembers, smallZod],
 })
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
