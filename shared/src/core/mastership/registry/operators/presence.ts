@@ -2,6 +2,7 @@
 import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import type { Wait } from '../../../../formats/wait.ts'
+import { whyFrozen } from '../eligibility/freeze.ts'
 import { freshReport } from '../nodes/cut.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
 
@@ -12,11 +13,10 @@ export function heardInSessionAt({ sessions, reports }: Hearing, node: NodeId): 
 }
 
 /** The master reports only when it last heard any of its standbys, and may keep a silent one (SP1). So its links count too. */
-export function standbyLastHeard(
-  { master, syncSet, policy }: FoundedRegistry,
-  hearing: Hearing,
-  node: NodeId,
-): number | null {
+export function standbyLastHeard(registry: FoundedRegistry, hearing: Hearing, node: NodeId): number | null {
+  // RG8: the master may have another sync set than this copy.
+  if (whyFrozen(registry) !== null) return null
+  const { master, syncSet, policy } = registry
   const report = hearing.reports.get(master)
   const isLinked = syncSet.includes(node) && (report?.links?.includes(node) ?? true)
   const ageMs = isLinked ? (report?.heardSyncSetMs ?? Infinity) : Infinity
