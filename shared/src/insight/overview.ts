@@ -107,6 +107,8 @@ export interface ClusterFacts extends ErrorLists {
   readonly nodes: readonly NodeFacts[]
   readonly recovering: boolean
   readonly frozen: string | null
+  /** RG13: that freeze does not end by itself. Only the control plane tells. */
+  readonly isFrozenByOperator?: true
   /** RG6: an operator has confirmed the fencing, and that still counts. */
   readonly isFenced?: boolean
   readonly pause: PauseView | null

@@ -169,8 +169,10 @@ export function beforeRecovery(place: InCluster): Remedy | null {
 /** RG13: the registry restores itself when every node answers, also an evicted one. */
 export function endFreeze(facts: ClusterFacts): Remedy {
   const away = facts.nodes.filter(({ up, obstacles }) => !up && !obstacles.includes('revoked'))
-  if (away.length === 0) return remedy([decide('operate/restore.md')])
-  return reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
+  const byHand = decide('operate/restore.md')
+  if (away.length === 0) return remedy([byHand])
+  const { steps, otherwise } = reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
+  return remedy(facts.isFrozenByOperator ? [...steps, byHand] : steps, otherwise)
 }
 
 /** An evicted or revoked node may run too. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { judgeSeed } from '../../sim/diagnosis/judge.ts'
 
-// Seeds 159 and 348 restore a registry whose master or sync set is outdated.
-test.each([1, 2, 3, 4, 5, 6, 159, 348])(
+// The last three seeds restore a registry whose master or sync set is outdated.
+test.each([1, 2, 3, 4, 5, 6, 159, 348, 419])(
   'DG2, DG4: the diagnosis of seed %i is true, complete, effective and predictive',
   async (seed) => {
     expect((await judgeSeed(seed)).failure).toBeNull()

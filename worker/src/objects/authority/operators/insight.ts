@@ -71,6 +71,7 @@ export class Insight {
         ...known,
         ...recorded,
         frozen,
+        ...(registry.frozen !== null && registry.restoresItself !== true && { isFrozenByOperator: true }),
         isFenced: permissionsInForce(registry, hearing, { now: clock.now(), wallClock: times.now }).fenced !== null,
         ...policyFacts(recordedPolicy(registry)),
         graceMs: Math.max(0, Math.ceil(graceMs)),
