@@ -88,8 +88,7 @@ export class SilenceWatch {
 
   /** The node has answered a call, `ms` after it was sent. */
   answered(ms: number, isSuccess: boolean): void {
-    // A write waits for its block, so its time says little about the way. That matters where a standby takes over within a few such times.
-    if (this.#fastestMs === null && this.#suspectAfterMs < TIMING_PRESETS.lan.suspectAfterMs) this.#sendProbe()
+    const isFirst = this.#fastestMs === null
     // The time of an answer that ends a silence says nothing about the next one.
     if (!this.isLost || this.#usualMs === null) this.#usualMs = WEIGHT * ms + (1 - WEIGHT) * (this.#usualMs ?? ms)
     this.#fastestMs = Math.min(this.#fastestMs ?? ms, ms)
@@ -97,6 +96,13 @@ export class SilenceWatch {
     this.#answeredProbes = 0
     if (isSuccess) this.#failures = 0
     this.#heard('well')
+    if (!isFirst && this.#calls.size > 0) this.#measureWay()
+  }
+
+  /** A write waits for its block, so its time says little about the way, and would make the client slower to leave a master than its standby is. */
+  #measureWay(): void {
+    const couldFall = this.#within(PROBE_MS, this.#fastestMs, 4) > this.#within(PROBE_MS, 0, 4)
+    if (couldFall && performance.now() - this.#probedAt >= PROBE_AGAIN.mostMs) this.#sendProbe()
   }
 
   /** A call has failed in a way in which it may not fail at another node. */

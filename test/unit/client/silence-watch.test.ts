@@ -21,20 +21,28 @@ test('[API9] with the preset fast, a client leaves a near master about as soon a
   expect(silentAfterMs(fast.suspectAfterMs, [60, 60, 4])).toBeLessThan(2 * fast.suspectAfterMs)
 })
 
-test('[API9] with the preset fast, a client that only writes learns the time of the way from one probe', async () => {
-  let probes = 0
-  const answers = (resolve: (condition: 'well') => void) => probes++ === 0 && setTimeout(resolve, 2, 'well')
-  const watch = new SilenceWatch(() => new Promise(answers), fast.suspectAfterMs)
-  for (const ms of [60, 60, 60]) {
-    watch.answered(ms, true)
-    await vi.advanceTimersByTimeAsync(5)
-  }
-  expect(probes).toBe(1)
-  const began = performance.now()
-  watch.watch(() => {})
-  while (watch.condition !== 'silent') vi.advanceTimersToNextTimer()
-  expect(performance.now() - began).toBeLessThan(2 * fast.suspectAfterMs)
-})
+test.each([
+  ['fast', fast.suspectAfterMs, 60],
+  ['lan', lan.suspectAfterMs, 500],
+])(
+  '[API9] with the preset %s, a client that only writes learns the time of the way from one probe',
+  async (_, suspectAfterMs, writeMs) => {
+    let probes = 0
+    const answers = (resolve: (condition: 'well') => void) => probes++ === 0 && setTimeout(resolve, 2, 'well')
+    const watch = new SilenceWatch(() => new Promise(answers), suspectAfterMs)
+    for (let write = 0; write < 3; write++) {
+      const unwatch = watch.watch(() => {})
+      watch.answered(writeMs, true)
+      unwatch()
+      await vi.advanceTimersByTimeAsync(200)
+    }
+    expect(probes).toBe(1)
+    const began = performance.now()
+    watch.watch(() => {})
+    while (watch.condition !== 'silent') vi.advanceTimersToNextTimer()
+    expect(performance.now() - began).toBeLessThan(2 * suspectAfterMs)
+  },
+)
 
 test('[API9] with the preset fast, a client that is far away still gives a node the time of the way', () => {
   expect(silentAfterMs(fast.suspectAfterMs, [100])).toBeGreaterThanOrEqual(600)
