@@ -72,9 +72,13 @@ function makeMove(play: Play, move: Move): void {
   while (play.run(300, () => !isWhole()))
 }
 
-/** RC4: below four members, only an operator ends a recovery for which no log counts. As the command does, this waits until the master has all blocks. */
+/** RC4: below four members, only an operator ends a recovery that has no fallback. As the command does, this waits until the master has all blocks. */
 function endRecovery({ registry, deciding, world, stage, master, needsOperator }: Play): void {
-  if (registry.recovery?.lastClean.syncSet.length !== 0 || world.clusters.length >= 4) return
+  if (registry.recovery === null || world.clusters.length >= 4) return
+  const { syncSet, needsAll } = registry.recovery.lastClean
+  const isAdvised = () =>
+    master.events.some(({ event }) => event.kind === 'recovery-stuck' && sameToken(event.token, registry))
+  if (syncSet.length > 0 && !(needsAll && isAdvised())) return
   if (deciding.givenUpBelow === null && !needsOperator) return
   const { recovery, guard, chain } = master.state
   const isAhead = ({ alive, state }: Host) => alive && state.chain.tip.height > chain.tip.height
