@@ -172,6 +172,28 @@ test('[FL7] a node pauses after reading a large block, also if the peer has name
   expect(stored).toHaveBeenCalledOnce()
 })
 
+test('[FL7] a master that keeps back the blocks of its log entries loses the link', () => {
+  const [world, sends] = [twoSites(), recordSends()]
+  writeBlocks(world, 4)
+  const { from, to, message } = sends().find(({ message }) => message.t === 'named' && message.message.t === 'append')!
+  if (message.t !== 'named') throw new Error('no named entries')
+  let [now, tick] = [0, () => {}]
+  const ports = { send() {}, deliver() {}, feed() {}, stored: () => null, hash: sha256, endLink: vi.fn() }
+  const after = (_: number, run: () => void) => {
+    tick = run
+  }
+  const named = new NamedBlocks({ ...ports, after, state: () => world.host(to).state, now: () => now })
+  named.receive(
+    from.node,
+    { ...message, names: message.names.map((name) => ({ ...name, digest: sha256(NOTHING) })) },
+    1,
+  )
+  for (; now <= 300_000; now += 10_000) tick()
+  expect(ports.endLink).not.toHaveBeenCalled()
+  tick()
+  expect(ports.endLink).toHaveBeenCalledExactlyOnceWith(from.node)
+})
+
 test('[FL7] a small block travels in its messages', () => {
   const [world, sends] = [twoSites(), recordSends()]
   writeBlocks(world, 4, LIMITS.unnamedBlockBytes / 2)

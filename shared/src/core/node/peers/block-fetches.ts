@@ -26,6 +26,8 @@ const TICK_MS = 25
 /** A neighbour has this part of `patience` to answer. If a vote waits, all have it together, so they cannot cost a standby its place. */
 const PATIENCE_PARTS = 4
 const NEIGHBOURS_ASKED = 8
+/** Nobody else can send log entries, so the limit leaves time for the largest frame on a link of 250 kbit/s. */
+const ENTRIES_MS = 10 * LIMITS.fetchMs
 
 interface Fetch {
   readonly name: LeftOutBlock
@@ -222,7 +224,7 @@ export class BlockFetches {
 
   #isStale({ message, from, since }: Incomplete): boolean {
     const state = this.#ports.state()
-    if (message.t === 'append') return false
+    if (message.t === 'append') return this.#ports.now() - since > ENTRIES_MS
     if (message.t === 'blocks') return state.log.catchUp?.request !== message.request || state.log.catchUp.peer !== from
     return message.proposal.height <= tipHeight(state) || this.#ports.now() - since > LIMITS.fetchMs
   }
@@ -236,7 +238,7 @@ export class BlockFetches {
   #tick(): void {
     const now = this.#ports.now()
     for (const incomplete of this.#incomplete) {
-      if (this.#isStale(incomplete)) this.#drop(incomplete)
+      if (this.#isStale(incomplete)) this.#giveUp(incomplete)
       const atNeighbours = [...incomplete.fetches].filter(({ asked }) => asked !== incomplete.from)
       // A follower that hears nothing of its entries would ask for them again (FL2).
       if (atNeighbours.length > 0 || incomplete.message.t === 'append') this.#noteProgress(incomplete)
