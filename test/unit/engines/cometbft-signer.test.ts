@@ -129,6 +129,16 @@ test.each([2_100, 9_000, 2 ** 20])(
   },
 )
 
+test('[SG15] a master that has restarted gets the requests of a stalled height from another node', () => {
+  const [other, master] = [new RecentVotes(() => undefined), new RecentVotes(() => undefined)]
+  const stepsAfter = (stalledAt?: number) => {
+    other.passOn((request, answered) => master.heard(request, answered), stalledAt)
+    return master.at(7).map(({ request }) => request.step)
+  }
+  for (const step of ['proposal', 'prevote'] as const) other.heard(requestOf(step), new Uint8Array(0))
+  expect([stepsAfter(), stepsAfter(6), stepsAfter(7)]).toEqual([[], [], ['prevote']])
+})
+
 test('a refusal names the last signature, and CometBFT reads it as an error', async () => {
   const last = { height: 9, round: 0, step: 'prevote' } as const
   const refuses = cometbftSigner({

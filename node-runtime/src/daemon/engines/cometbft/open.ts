@@ -57,12 +57,16 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
     for (const peer of state().election.peers.keys())
       node.send(peer, { t: 'voteAsked', ...(standbys.includes(peer) ? { request, answered } : short) })
   })
-  let lastMaster: string | undefined
+  let passed: { readonly master: string | undefined; readonly stalledAt: number | undefined } | undefined
+  node.on('linkOpened', (peer) => {
+    if (peer.node === passed?.master) passed = undefined
+  })
   node.job({ everyMs: ORDER_POLL_MS }, () => {
-    const master = state().election.own?.node
-    if (master !== undefined && master !== lastMaster && master !== node.config.node)
-      recentVotes.passOn((request, answered) => node.send(master, { t: 'voteAsked', request, answered }))
-    lastMaster = master
+    const [master, stalledAt] = [state().election.own?.node, engine.stranded()?.height]
+    const isNews = master !== passed?.master || (stalledAt !== undefined && stalledAt !== passed?.stalledAt)
+    if (isNews && master !== undefined && master !== node.config.node)
+      recentVotes.passOn((request, answered) => node.send(master, { t: 'voteAsked', request, answered }), stalledAt)
+    passed = { master, stalledAt }
   })
   const engine: CometbftEngine = new CometbftEngine({
     config,

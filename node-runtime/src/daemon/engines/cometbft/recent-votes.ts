@@ -40,8 +40,12 @@ export class RecentVotes {
     this.#answers = withNewest(this.#answers, answer)
   }
 
-  /** Tells of the last two precommits, if they are long. */
-  passOn(tell: Tell): void {
+  /**
+   * Tells of the last two precommits, if they are long.
+   * @param stalledAt also the requests of this height, which a master that has restarted lacks
+   */
+  passOn(tell: Tell, stalledAt?: number): void {
+    for (const { bytes } of stalledAt === undefined ? [] : this.at(stalledAt)) if (!isLong(bytes)) tell(bytes, NOTHING)
     for (const request of this.#requests.filter(isLong).slice(-2)) tell(request, NOTHING)
     for (const answer of this.#answers.filter(isLong).slice(-2)) tell(NOTHING, answer)
   }
