@@ -10,6 +10,8 @@ const words = process.argv.slice(2)
 const command = words.find((word) => word !== '--')
 ignoreSignals(words)
 useCompileCache()
+// AR8: shares that hang can hold four threads of the pool, which must also sync the log.
+if (command === 'run') process.env.UV_THREADPOOL_SIZE ??= '6'
 if (command === 'run') await import('./run/main.ts')
 else if (command === 'status') await import('./inspect/main.ts')
 else await import('./other-commands.ts')

@@ -159,6 +159,16 @@ test('[BK9, BK10] backups rotate and pass a pipe, and the node warns of an old o
 test('[AR8, AR9] a node whose archive hangs goes on writing, says so, stops, and starts again', async () => {
   const put = async () =>
     client.execute(await library.generateKeyPair(), { kind: 'put', key: `last/${randomUUID()}`, value: '' })
+  /** Returns whether the stop has shortened the wait of the start. */
+  async function restart(): Promise<boolean> {
+    network.signal(NODE, 'SIGTERM')
+    expect(await network.ended(NODE)).toBe('exit status 0')
+    const isShort = existsSync(join(network.node(NODE).files.dataFolder, 'last-stop.json'))
+    network.start(NODE)
+    await network.whole()
+    return isShort
+  }
+  expect(await restart()).toBe(false)
   const { height } = await put()
   await dropped(height)
   // Opening a pipe without a writer hangs as a lost share does. Files of blocks are opened without waiting, so only the id can hang here.
@@ -170,10 +180,6 @@ test('[AR8, AR9] a node whose archive hangs goes on writing, says so, stops, and
   expect(await client.provenBlock(height)).toMatchObject({ height })
   await put()
   expect((await network.status(NODE))?.blocks?.first).toBeLessThanOrEqual(later.height)
-  network.signal(NODE, 'SIGTERM')
-  expect(await network.ended(NODE)).toBe('exit status 0')
-  expect(existsSync(join(network.node(NODE).files.dataFolder, 'last-stop.json'))).toBe(true)
-  network.start(NODE)
-  await network.whole()
+  expect(await restart()).toBe(true)
   await put()
 }, 180_000)

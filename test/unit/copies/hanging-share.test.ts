@@ -30,7 +30,8 @@ async function withHangingShares() {
       rmSync(pipe)
       setTimeout(() => closeSync(writer), 50)
     }
-    await inTurn(async () => store.close())
+    await inTurn(archive, async () => undefined)
+    await inTurn(series, async () => store.close())
   })
   const state = { chain, log: { resync: null }, results: { givenUpFrom: null }, peers: { inFolders: null } }
   const config = { dataFolder, genesis: GENESIS, node: 'n1', history: {}, archive: { folder: archive } }
@@ -63,4 +64,16 @@ test('[AR8] shares that hang delay no vote: however often they are read, a sync 
   for (let look = 0; look < 8; look++) await start()
   await writeFile(join(dataFolder, 'synced'), 'vote', { flush: true })
   expect(enqueue).not.toHaveBeenCalled()
+})
+
+test('[AR8, RT11] a folder that hangs hides no other, and two at most hold a thread', async () => {
+  const hanging = Promise.withResolvers<void>()
+  const read = (folder: string) => inTurn(folder, async () => folder, 50).catch(() => 'silent')
+  const held = [inTurn('series', () => hanging.promise)]
+  expect(await Promise.all([read('series'), read('archive')])).toEqual(['silent', 'archive'])
+  held.push(inTurn('history', () => hanging.promise))
+  expect(await read('archive')).toBe('silent')
+  hanging.resolve()
+  await Promise.all(held)
+  expect(await read('archive')).toBe('archive')
 })

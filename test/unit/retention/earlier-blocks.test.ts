@@ -32,7 +32,7 @@ test('[AR9] a node finds a transaction whose height it has forgotten, and serves
   expect(failed).toHaveBeenLastCalledWith(expect.stringContaining('the blocks 9 to'))
 
   const hanging = Promise.withResolvers<void>()
-  const holding = inTurn(() => hanging.promise)
+  const holding = inTurn(folder, () => hanging.promise)
   await expect(earlier.blocksFrom(17 as Height, 10)).rejects.toMatchObject({ code: 'NOT_HERE' })
   hanging.resolve()
   await holding

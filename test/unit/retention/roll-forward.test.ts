@@ -110,9 +110,9 @@ test('[AR5] a restored node keeps no block whose result it cannot repeat, and st
 
 test('[AR8] behind a read that hangs, no other begins, and nobody waits without a limit', async () => {
   const [hanging, late] = [Promise.withResolvers<void>(), vi.fn(async () => {})]
-  await expect(inTurn(() => hanging.promise, 10)).rejects.toThrow('does not answer')
-  await expect(inTurn(late, 10)).rejects.toThrow('does not answer')
-  const patient = inTurn(async () => 'read')
+  await expect(inTurn('share', () => hanging.promise, 10)).rejects.toThrow('does not answer')
+  await expect(inTurn('share', late, 10)).rejects.toThrow('does not answer')
+  const patient = inTurn('share', async () => 'read')
   hanging.resolve()
   expect([await patient, late.mock.calls]).toEqual(['read', []])
 })

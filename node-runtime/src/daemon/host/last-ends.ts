@@ -74,14 +74,20 @@ export function lastFailedStart(folder: string): FailedStart | undefined {
   return read<FailedStart>(join(folder, FAILED_START_FILE))[0]
 }
 
-export function noteCleanStop(folder: string, at: number): void {
-  write(join(folder, STOP_FILE), { at })
+interface CleanStop {
+  readonly at: number
+  /** The folders with copies that did not answer then. */
+  readonly failing: readonly string[]
 }
 
-/** When the last process stopped cleanly; 0 if it did not. A snapshot of a running node has no such note. */
-export function takeCleanStop(folder: string): number {
-  const [stop] = read<{ readonly at: number }>(join(folder, STOP_FILE))
-  return stop !== undefined && write(join(folder, STOP_FILE), null) ? stop.at : 0
+export function noteCleanStop(folder: string, stop: CleanStop): void {
+  write(join(folder, STOP_FILE), stop)
+}
+
+/** Removes the note of the last process. A snapshot of a running node has no such note. */
+export function takeCleanStop(folder: string): CleanStop {
+  const [stop] = read<CleanStop>(join(folder, STOP_FILE))
+  return Array.isArray(stop?.failing) && write(join(folder, STOP_FILE), null) ? stop : { at: 0, failing: [] }
 }
 
 function read<Content>(file: string): readonly Content[] {

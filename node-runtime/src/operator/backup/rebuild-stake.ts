@@ -84,7 +84,7 @@ async function stakeOf(
   }
   for (const path of archivesOf(config))
     if (atStake(going, staying).length > 0)
-      staying.push(...(await inTurn(() => archived(path, config, own)).catch(() => [])))
+      staying.push(...(await inTurn(path, () => archived(path, config, own)).catch(() => [])))
   const isLogKept = running.some(({ cluster, hasLog }) => cluster === config.cluster && hasLog)
   const votes = own.hasWholeLog && hasPeerInCluster && !isLogKept ? [{ from: going.to + 1, to: going.to + 1 }] : []
   const blocks = atStake(going, staying)

@@ -27,7 +27,7 @@ export function watchArchiveGaps(node: Node, { folder, from }: NonNullable<NodeC
   async function find(): Promise<readonly Heights[]> {
     const own = firstBlock(store)
     if (own <= from) return []
-    const listing = await inTurn(list).catch(() => null)
+    const listing = await inTurn(folder, list).catch(() => null)
     // Nothing is known of the files in a share that is not mounted or cannot be read. `archive-stuck` names that cause.
     if (listing === null) return gaps
     const earlier = listing.files.filter((file) => file.from < own)

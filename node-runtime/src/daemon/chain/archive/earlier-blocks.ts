@@ -55,7 +55,11 @@ export class EarlierBlocks {
     const wanted = () => this.#page.filter(({ block: { header } }) => header.height >= height && header.height < first)
     if (wanted()[0]?.block.header.height === height) return wanted()
     try {
-      this.#page = await inTurn(async () => (await this.#folder()).blocksFrom(height, await this.#trusted()), withinMs)
+      this.#page = await inTurn(
+        this.#ports.folder,
+        async () => (await this.#folder()).blocksFrom(height, await this.#trusted()),
+        withinMs,
+      )
     } catch (error) {
       this.#ports.failed(messageOf(error))
       throw notHere(first, `show block ${height}, which its archive does not give either`)
@@ -101,9 +105,13 @@ export class EarlierBlocks {
 
   /** Each file has a turn of its own, so other readers get in between. */
   async #search(id: Hash): Promise<Height | null> {
-    const [folder, trust] = await inTurn(async () => [await this.#folder(), await this.#trusted()] as const, ANSWER_MS)
+    const [folder, trust] = await inTurn(
+      this.#ports.folder,
+      async () => [await this.#folder(), await this.#trusted()] as const,
+      ANSWER_MS,
+    )
     for (const listed of folder.files.toReversed()) {
-      const found = await inTurn(() => folder.find(listed, id, trust)).catch((error: unknown) => {
+      const found = await inTurn(this.#ports.folder, () => folder.find(listed, id, trust)).catch((error: unknown) => {
         if (!isDamagedFile(error) && !isMissing(error)) throw error
         this.#ports.failed(messageOf(error))
         return null

@@ -1,15 +1,17 @@
 /**
- * AR8: a read of a network folder can hang without an error, and then holds one of the four threads that also sync the database. So each thread of a
- * node has one read of an archive under way, and nobody waits for it without a limit.
+ * AR8: a read of a network folder can hang without an error, and then holds a thread of the pool that also syncs the database. So each thread of a node has
+ * one read of a folder under way, and nobody waits for it without a limit. A second folder has its own turn, so one that hangs hides no other.
  */
 
 const SILENT_MS = 30_000
+const FOLDERS_AT_ONCE = 2
 
-let isBusy = false
-const waiting = new Set<() => void>()
+const busy = new Set<string>()
+/** In their order, each with its folder. */
+const waiting = new Map<() => void, string>()
 
 /** A read whose time ends before its turn never begins. @throws Error after `withinMs`; what `read` throws */
-export function inTurn<Result>(read: () => Promise<Result>, withinMs = SILENT_MS): Promise<Result> {
+export function inTurn<Result>(folder: string, read: () => Promise<Result>, withinMs = SILENT_MS): Promise<Result> {
   const { promise, resolve, reject } = Promise.withResolvers<Result>()
   const timer = setTimeout(() => {
     waiting.delete(begin)
@@ -17,17 +19,21 @@ export function inTurn<Result>(read: () => Promise<Result>, withinMs = SILENT_MS
   }, withinMs)
   function begin(): void {
     waiting.delete(begin)
-    isBusy = true
+    busy.add(folder)
     void Promise.resolve()
       .then(read)
       .then(resolve, reject)
       .finally(() => {
         clearTimeout(timer)
-        isBusy = false
-        waiting.values().next().value?.()
+        busy.delete(folder)
+        beginNext()
       })
   }
-  if (isBusy) waiting.add(begin)
-  else begin()
+  waiting.set(begin, folder)
+  beginNext()
   return promise
+}
+
+function beginNext(): void {
+  for (const [begin, folder] of waiting) if (busy.size < FOLDERS_AT_ONCE && !busy.has(folder)) begin()
 }

@@ -31,7 +31,7 @@ export async function rollForward(ports: Ports, restored: ChainState) {
   // AR7: a backup from before the archive lacks its id, and the mount may be lost before the archiver looks. The archiver reports a failure.
   const own = sources.find(({ folder, why }) => folder.path === config.archive?.folder && why === null)
   if (own !== undefined)
-    await inTurn(() => requireOwnArchive(own.folder.path, config.dataFolder)).catch(() => undefined)
+    await inTurn(own.folder.path, () => requireOwnArchive(own.folder.path, config.dataFolder)).catch(() => undefined)
   // RC5: any file can show that the blocks of another were given up. Anybody may have written it, so its notices are judged as those of a peer.
   for (const source of sources) await notices.take(source.notices, Date.now() as UnixMs)
   // Otherwise it is limited only when the node has started.
@@ -46,7 +46,9 @@ export async function rollForward(ports: Ports, restored: ChainState) {
       source.why = whyOf(error)
       return null
     }
-    for (const past of (await inTurn(() => source.folder.blocksFrom(next, notices.trust)).catch(refuse)) ?? []) {
+    for (const past of (await inTurn(source.folder.path, () => source.folder.blocksFrom(next, notices.trust)).catch(
+      refuse,
+    )) ?? []) {
       const ready = await checked(ports, credentials, chain, past).catch(refuse)
       if (ready === null) break
       const executed = executeBlock(chain, ready.decided, {
@@ -86,7 +88,7 @@ export async function rollForward(ports: Ports, restored: ChainState) {
 
 async function openSource(path: string, { genesis, tip }: ChainState) {
   try {
-    const folder = await inTurn(() => ArchiveFolder.list(path, genesis))
+    const folder = await inTurn(path, () => ArchiveFolder.list(path, genesis))
     const later = new ArchiveFolder(
       path,
       genesis,
@@ -94,7 +96,7 @@ async function openSource(path: string, { genesis, tip }: ChainState) {
     )
     return {
       folder,
-      notices: await inTurn(() => later.notices()),
+      notices: await inTurn(path, () => later.notices()),
       why: folder.files.length === 0 ? whyEmpty(folder) : null,
     }
   } catch (error) {

@@ -16,11 +16,11 @@ import { isOwnArchive } from '../archive/identity.ts'
 import { inTurn } from '../archive/in-turn.ts'
 import type { Copies } from '../retention/copies.ts'
 import type { MessageVerifier } from '../verification/message-verifier.ts'
-import { type Found, findLater, whyOf } from './places.ts'
+import { type Found, findLater, type Search, whyOf } from './places.ts'
 
 /** AR8: a start waits so long for the names in a folder, and for the check of later files. */
 const START_MS = { list: 2_000, all: 10_000 }
-/** A node that has just stopped cleanly has its newest disk. It waits no longer than its API takes to open. */
+/** For a folder that was already failing at a clean stop just before, the start waits no longer than its API takes to open. */
 const RESTART = { withinMs: 60_000, listMs: 200 }
 const LOOK_MS = 3_000
 const LIST_MS = 10_000
@@ -51,7 +51,7 @@ export class LaterBlocks {
     // AR5: with another result, the node could not even recover its cluster.
     for (const { folder, to, why } of node.carried.restoredFrom ?? [])
       if (why !== null && to > this.#tip) this.#failures.set(folder, { tip: this.#tip, why, isFinal: true })
-    node.job({ everyMs: LOOK_MS }, () => (this.#isWorthLooking() ? this.#look(LIST_MS) : undefined))
+    node.job({ everyMs: LOOK_MS }, () => (this.#isWorthLooking() ? this.#look(() => LIST_MS) : undefined))
     node.job({ everyMs: IDLE_MS }, () => this.#fetch())
     node.alerts.watchAll(() => this.#alerts())
     node.status('laterCopies', () => this.#listed())
@@ -60,20 +60,23 @@ export class LaterBlocks {
   /** Before the machine starts. */
   async start(): Promise<void> {
     const { config, clock, state } = this.#node
-    const downMs = clock.wallNow() - takeCleanStop(config.dataFolder)
+    const { at, failing } = takeCleanStop(config.dataFolder)
+    const downMs = clock.wallNow() - at
     const isRestart = downMs >= 0 && downMs < RESTART.withinMs && state().log.resync === null
     await Promise.race([
-      this.#look(isRestart ? RESTART.listMs : START_MS.list),
+      this.#look((folder) => (isRestart && failing.includes(folder) ? RESTART.listMs : START_MS.list)),
       sleep(START_MS.all, null, { ref: false }),
     ])
     this.#moved = { tip: this.#tip, at: this.#node.clock.now() }
   }
 
-  /** After a clean stop. The next start waits for the folders if one is known to have later blocks. */
+  /** After a clean stop. A stopped disk may be copied and put back, so only a folder that is known to fail shortens the next start. */
   noteStop(): void {
-    const { config, clock } = this.#node
-    if (this.#found.every(({ heights }) => (heights?.to ?? 0) <= this.#tip))
-      noteCleanStop(config.dataFolder, clock.wallNow())
+    const { config, clock, work } = this.#node
+    const failing = this.#found.flatMap(({ path, heights }) => (heights === null ? path : []))
+    if (config.archive && work.stuck().some((one) => one.work === 'archive')) failing.push(config.archive.folder)
+    if (failing.length > 0 && this.#found.every(({ heights }) => (heights?.to ?? 0) <= this.#tip))
+      noteCleanStop(config.dataFolder, { at: clock.wallNow(), failing })
   }
 
   get forks(): readonly Copy[] {
@@ -110,11 +113,11 @@ export class LaterBlocks {
     return this.#isStalled && (this.#mayGiveUp || givenUpAfter(this.#tip, this.#found) !== null)
   }
 
-  async #look(listMs: number): Promise<undefined> {
+  async #look(listMs: Search['listMs']): Promise<undefined> {
     const { config, state, enqueue } = this.#node
     const own = this.#since === 0 ? undefined : config.archive?.folder
     if (own !== undefined)
-      this.#knownArchive ??= inTurn(() => isOwnArchive(own, config.dataFolder), LIST_MS).catch(() => false)
+      this.#knownArchive ??= inTurn(own, () => isOwnArchive(own, config.dataFolder), LIST_MS).catch(() => false)
     const isKnownArchive = async (path: string) => path === own && (await this.#knownArchive) === true
     const found = await findLater({ ...this.#node, since: this.#since, listMs, isKnownArchive })
     // A place that has fallen silent still has what it has shown.

@@ -36,7 +36,7 @@ export interface Found extends Copy {
 export interface Search extends Pick<Node, 'config' | 'store' | 'notices' | 'state'> {
   /** The tip at the start. A place that answers late may have other blocks after it than this node has by then. */
   readonly since: number
-  readonly listMs: number
+  readonly listMs: (folder: string) => number
   /** AR7: whether this node had known the archive before its start. Any other folder without a file may be a bare mount point. */
   readonly isKnownArchive: (path: string) => Promise<boolean>
 }
@@ -75,15 +75,19 @@ export async function findLater(search: Search): Promise<readonly Found[]> {
 async function inArchive(search: Search, path: string): Promise<readonly Found[]> {
   const { config, notices, since, state } = search
   const { genesis, tip } = state().chain
-  const listed = await inTurn(() => ArchiveFolder.list(path, genesis), search.listMs)
+  const listed = await inTurn(path, () => ArchiveFolder.list(path, genesis), search.listMs(path))
   if (listed.files.length === 0 && !(await search.isKnownArchive(path))) throw new Error(whyEmpty(listed))
   const folderOf = (files: readonly ListedFile[]) => new ArchiveFolder(path, genesis, files)
   const later = listed.files.filter(({ to }) => to > tip.height).sort((a, b) => b.to - a.to)
   const tried = [...new Set([...listed.with(since + 1), ...later.slice(0, FILES_TRIED)])]
   if (tried.length === 0) return []
-  const believed = await archiveTrust(config.genesis, notices.all(), await inTurn(() => folderOf(tried).notices()))
+  const believed = await archiveTrust(
+    config.genesis,
+    notices.all(),
+    await inTurn(path, () => folderOf(tried).notices()),
+  )
   const read = (files: readonly ListedFile[], height: number) =>
-    inTurn(() => folderOf(files).blocksFrom(height as Height, believed.trust))
+    inTurn(path, () => folderOf(files).blocksFrom(height as Height, believed.trust))
   const found: Found[] = []
   let end: BlockMark = { height: tip.height, tokens: [] }
   for (const file of tried) {
@@ -96,7 +100,7 @@ async function inArchive(search: Search, path: string): Promise<readonly Found[]
       if (contradicts(search, mark, meeting?.block.bytes)) found.push({ ...place, ...FORK })
       else if (file.to > end.height) end = mark
     } catch (error) {
-      const isGivenUp = await inTurn(() => givenUpUnder(listed, file, config.genesis, believed.trust))
+      const isGivenUp = await inTurn(path, () => givenUpUnder(listed, file, config.genesis, believed.trust))
       if (!isGivenUp) found.push({ ...place, why: whyOf(error) })
     }
   }
@@ -123,17 +127,21 @@ const FORK = { isFork: true, why: 'its blocks are of another chain than those of
 /** AR8: SQLite would block this thread on a share that hangs. So a backup is opened only if its manifest has just shown later blocks. */
 async function inSeries(search: Search, folder: string): Promise<readonly Found[]> {
   const { genesis, node } = search.config
-  const later = await inTurn(async () => {
-    const names = (await readdir(folder)).filter((name) => isInSeries(`${genesis.network}-${node}`, name))
-    if (names.length === 0) throw new Error('it has no backup of this node, so its disk may not be mounted')
-    const paths: string[] = []
-    for (const path of names.map((name) => join(folder, name))) {
-      const text = await readFile(join(path, MANIFEST_FILE), 'utf8').catch(() => '')
-      const manifest = jsonIn(text) as { height?: number } | null
-      if (!(Number(manifest?.height) <= search.store.tip())) paths.push(path)
-    }
-    return paths
-  }, search.listMs)
+  const later = await inTurn(
+    folder,
+    async () => {
+      const names = (await readdir(folder)).filter((name) => isInSeries(`${genesis.network}-${node}`, name))
+      if (names.length === 0) throw new Error('it has no backup of this node, so its disk may not be mounted')
+      const paths: string[] = []
+      for (const path of names.map((name) => join(folder, name))) {
+        const text = await readFile(join(path, MANIFEST_FILE), 'utf8').catch(() => '')
+        const manifest = jsonIn(text) as { height?: number } | null
+        if (!(Number(manifest?.height) <= search.store.tip())) paths.push(path)
+      }
+      return paths
+    },
+    search.listMs(folder),
+  )
   const unknown = (path: string) => (error: unknown) =>
     ({ kind: 'backup', path, heights: null, why: whyOf(error) }) as const
   return (await Promise.all(later.map((path) => inFolder(search, path, 'backup').catch(unknown(path))))).flat()

@@ -66,9 +66,9 @@ export class HistoryFetcher {
     const folder = config.history.from
     if (folder === undefined || clock.now() < (this.#refusal?.dueAt ?? 0)) return false
     try {
-      this.#archive ??= await inTurn(() => ArchiveFolder.list(folder, notices.trust.members.genesis))
+      this.#archive ??= await inTurn(folder, () => ArchiveFolder.list(folder, notices.trust.members.genesis))
       const archive = this.#archive
-      await this.#store(await inTurn(() => archive.blocksFrom(readHistoryPlace(store)!.next, notices.trust)))
+      await this.#store(await inTurn(folder, () => archive.blocksFrom(readHistoryPlace(store)!.next, notices.trust)))
       this.#refusal = null
       return true
     } catch (error) {
