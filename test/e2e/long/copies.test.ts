@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { backUpControlPlane } from '../../../node-runtime/src/operator/control-plane/backup.ts'
+import { ORIGINAL_FILE } from '../../../node-runtime/src/operator/control-plane/copies.ts'
 import { nextSteps } from '../../../node-runtime/src/operator/network/next-steps.ts'
 import { baton, type EndedCommand } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
@@ -129,6 +130,8 @@ test('[RC6, RT10] a snapshot of the control plane forks the chain: status says s
   const standby = master === N1 ? 'c1-n2' : N1
   await network.killAuthority()
   cpSync(at('authority', 'state'), at('snapshot'), { recursive: true })
+  // A snapshot of the disk keeps the inodes, so nothing shows that it is a copy.
+  rmSync(at('snapshot', ORIGINAL_FILE))
   await network.startAuthority()
   await network.node(standby).kill()
   const left = await write('left')

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
@@ -14,6 +15,8 @@ import { blocksOf, page } from '../../tidy/markdown.ts'
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
 /** From the fault, so it includes the checks of HAProxy. */
 const FAILOVER_MS_MAX = 30_000
+/** By then, HAProxy has found a server well again. */
+const RISE_MS = 14_000
 const SOON = { timeout: 60_000, interval: 250 }
 
 function start(program: string, ...args: string[]) {
@@ -31,7 +34,7 @@ async function read(url: string): Promise<unknown> {
   return (await fetch(url, { headers: { connection: 'close' }, signal: AbortSignal.timeout(1_000) })).json()
 }
 
-test('[RG13] the address moves to a spare while the first control plane hangs, back while the spare runs, and again', async () => {
+test('[RG13] the address moves to a spare while the first control plane hangs, stays there at its return, moves back, and again', async () => {
   const network = await E2eNetwork.start({ clusters: [2, 2, 1, 1], preset: 'lan' })
   onTestFinished(() => network.stop())
   const { files, authorityUrl } = network
@@ -54,9 +57,9 @@ test('[RG13] the address moves to a spare while the first control plane hangs, b
   await expect.poll(async () => (await operate(network, 'c1', 'explain', 'c1')).output, SOON).toMatch(/^Yes/)
   const load = await SteadyLoad.start(network, { perSecond: 10 })
 
-  async function move(signal: NodeJS.Signals, generation: number): Promise<void> {
+  async function move(from: typeof first, signal: NodeJS.Signals, generation: number): Promise<void> {
     const since = performance.now()
-    first.child.kill(signal)
+    from.child.kill(signal)
     await expect
       .poll(() => read(`${authorityUrl}/v1/networks/e2e/masters`), SOON)
       .toMatchObject({ masters: CLUSTERS.map((cluster) => ({ cluster, generation })) })
@@ -77,13 +80,18 @@ test('[RG13] the address moves to a spare while the first control plane hangs, b
   const { standby } = await rolesIn(network, 'c2')
   await run('evict', standby, '--yes', '--reason', 'bad disk')
   await run('pause', 'c2', '--for', '1h', '--reason', 'work')
-  await move('SIGSTOP', 1)
+  await move(first, 'SIGSTOP', 1)
   expect(await registry()).toMatchObject({ bars: [standby], pause: { why: 'work' } })
   await run('clear', standby, '--yes')
   await run('resume', 'c2')
-  await move('SIGCONT', 2)
+  first.child.kill('SIGCONT')
+  await sleep(RISE_MS)
+  expect(await registry()).toMatchObject({ generation: 1, frozen: null })
+  await move(spare, 'SIGSTOP', 2)
+  spare.child.kill('SIGCONT')
+  await sleep(RISE_MS)
   expect(await registry()).toMatchObject({ bars: [], pause: null })
-  await move('SIGTERM', 3)
+  await move(first, 'SIGTERM', 3)
   expect(await load.judge()).toMatchObject(NOTHING_WRONG)
   expect(load.failures).toEqual([])
 }, 300_000)

@@ -1,5 +1,5 @@
 /** What Baton makes of the folders that it is told about. */
-import { mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import files from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ async function searching() {
   onTestFinished(() => store.close())
   writeFileSync(join(dataFolder, SERIES_FILE), series)
   const config = { dataFolder, genesis: GENESIS, node: 'n1', history: {} }
-  const search = { config, store, notices: { trust: {} }, state: () => ({ chain }), listMs: 10_000 }
+  const search = { config, store, notices: { trust: {} }, state: () => ({ chain }), listMs: () => 10_000 }
   return {
     dataFolder,
     backup: (day: number) => join(series, `${GENESIS.network}-n1-2020010${day}T000000.000Z`),
@@ -106,4 +106,16 @@ test('[RG8] a backup from before 0.6.0 is frozen, and no folder in which a contr
   const all = [controlPlane(), ...used]
   for (const data of all) freezeIfBackup(data)
   expect(all.map(isFrozen)).toEqual([true, false, false, false])
+})
+
+test('[RG8] a copy of the folder of a control plane is frozen once, and the folder itself never', () => {
+  const [data, copy] = [controlPlane(LOCK_FILE), freshFolder()]
+  freezeIfBackup(data)
+  cpSync(data, copy, { recursive: true, preserveTimestamps: true })
+  for (const folder of [data, copy]) freezeIfBackup(folder)
+  expect([data, copy].map(isFrozen)).toEqual([false, true])
+  using restored = registryIn(copy)
+  restored.exec(`UPDATE cluster SET registered = '{"frozen":null}'`)
+  freezeIfBackup(copy)
+  expect(isFrozen(copy)).toBe(false)
 })

@@ -1,6 +1,6 @@
 /** RG8: a copy of a control plane knows that it is one. Its registries are frozen, so they grant nothing until they are restored. */
 
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
@@ -8,6 +8,8 @@ import { storageError } from '../../platform/files/storage-error.ts'
 
 /** The databases of all Durable Objects. */
 export const DATABASES = 'databases'
+/** It has its own inode and date of birth as its content. No copy of the file has the same. */
+export const ORIGINAL_FILE = 'original'
 
 /** In the registry's own row, so that every version of the Worker obeys it. @throws errors of SQLite */
 export function freezeCopy(file: string): void {
@@ -20,18 +22,30 @@ export function freezeCopy(file: string): void {
     WHERE registered ->> '$.frozen' IS NULL`)
 }
 
-/**
- * A backup from before 0.6.0 has no mark. It lacks what every control plane leaves in its folder: the lock, the log, or journals.
- * @throws BatonError STORAGE_FAILED, STORAGE_DAMAGED
- */
+/** Freezes a copied folder, and a backup from before 0.6.0. @throws BatonError STORAGE_FAILED, STORAGE_DAMAGED */
 export function freezeIfBackup(data: string): void {
-  const folder = join(data, DATABASES)
-  if (!existsSync(folder) || [LOCK_FILE, 'workerd.log'].some((name) => existsSync(join(data, name)))) return
+  const [folder, original] = [join(data, DATABASES), join(data, ORIGINAL_FILE)]
   try {
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    if (names.some((name) => name.endsWith('-wal'))) return
-    for (const name of names) if (name.endsWith('.sqlite')) freezeCopy(join(folder, name))
+    const noted = existsSync(original) ? readFileSync(original, 'utf8') : ''
+    if (noted !== '' && noted === identityOf(original)) return
+    const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : []
+    // Such a backup lacks what every control plane leaves in its folder: the lock, the log, or journals.
+    const hasRun =
+      [LOCK_FILE, 'workerd.log'].some((name) => existsSync(join(data, name))) ||
+      names.some((name) => name.endsWith('-wal'))
+    if (noted !== '' || !hasRun) for (const name of names) if (name.endsWith('.sqlite')) freezeCopy(join(folder, name))
   } catch (error) {
     throw storageError(error, data, 'mark it as a backup')
   }
+  try {
+    writeFileSync(original, '', { mode: 0o600 })
+    writeFileSync(original, identityOf(original))
+  } catch {
+    // A full disk must not prevent the start. The next one tries again.
+  }
+}
+
+function identityOf(file: string): string {
+  const { ino, birthtimeNs } = statSync(file, { bigint: true })
+  return `${ino} ${birthtimeNs}\n`
 }

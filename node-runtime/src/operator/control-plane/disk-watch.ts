@@ -6,6 +6,7 @@ import { messageOf } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
 import { addToReserve, freeOnePiece, RESERVE_FILE } from '../../platform/files/reserve.ts'
 import { lacksSpace } from '../../platform/files/storage-error.ts'
+import { DATABASES } from './copies.ts'
 import { OwnSpace } from './own-space.ts'
 
 const MIB = 2 ** 20
@@ -31,7 +32,7 @@ export class DiskWatch {
   constructor(folder: string, log: Log) {
     this.#folder = folder
     this.#log = log
-    this.#own = new OwnSpace(folder)
+    this.#own = new OwnSpace(join(folder, DATABASES))
     this.#makeRoom()
     void this.#look()
   }

@@ -3,6 +3,7 @@
  * contents stay as they are, so this is safe while workerd runs. Node has no call for it, so koffi calls the C library.
  */
 
+import { existsSync } from 'node:fs'
 import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -23,6 +24,7 @@ export class OwnSpace {
   /** What was last asked for each file in vain. Some systems allocate nothing ahead. */
   readonly #inVain = new Map<string, string>()
 
+  /** @param folder of the databases alone. The root of a volume has `lost+found`, which only root can read. */
   constructor(folder: string) {
     this.#folder = folder
   }
@@ -31,7 +33,7 @@ export class OwnSpace {
   async keep(volumeBytes: number, freeBytes: number): Promise<boolean> {
     const share = ({ bytes, part }: typeof AHEAD) => Math.floor(Math.min(bytes, part * volumeBytes))
     const ahead = share(AHEAD)
-    const names = await readdir(this.#folder, { recursive: true })
+    const names = existsSync(this.#folder) ? await readdir(this.#folder, { recursive: true }) : []
     const databases = names.filter((name) => name.endsWith('.sqlite')).map((name) => join(this.#folder, name))
     const files = [
       ...databases.map((path) => ({ path: `${path}-wal`, least: share(JOURNAL) })),
