@@ -1,6 +1,6 @@
 /** RG13: what a node keeps for a registry that has forgotten something. */
 
-import type { ClusterId, Credential, Generation, Jws, NetworkId, NodeId, Token } from '../base/ids.ts'
+import type { ClusterId, Credential, Generation, Jws, NetworkId, NodeId, Token, UnixMs } from '../base/ids.ts'
 import type { QuarantineView, RegistryView } from './registry-view.ts'
 
 /** A registry asks for this generation. The authority signs it, so that no node can invent one. */
@@ -36,6 +36,8 @@ export const KEPT_FIELDS = {
 export interface KeptView extends Pick<RegistryView, keyof typeof KEPT_FIELDS> {
   /** The last bars whose end the node has seen. */
   readonly lifted?: readonly Pick<QuarantineView, 'node' | 'order'>[] | undefined
+  /** The same for pauses, each by the end that was planned for it. */
+  readonly resumed?: readonly UnixMs[] | undefined
 }
 
 export interface RegistryMemory<Promised = Jws> {

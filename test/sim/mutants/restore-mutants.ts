@@ -104,7 +104,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('operations-vanish', 'a restore forgets bars, orders and the pause', move('eviction', 'empty', 'none'), [
     ADOPT,
-    'withOperations(wasReplaced ? withoutEarlier(adopted, view) : adopted, view)',
+    'withOperations(withoutEnded(adopted, view, wasReplaced), view)',
     'adopted',
   ]),
   defect(

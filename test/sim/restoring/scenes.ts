@@ -1,5 +1,5 @@
 /** RG13, GU8, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
-import type { Ms } from '@baton/shared/base/ids'
+import type { Ms, UnixMs, Version } from '@baton/shared/base/ids'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
@@ -176,6 +176,27 @@ export const SCENES = {
       play.point(first)
       play.demand('RG13 the registry is restored', () => play.deciding === first && !isFrozen(play.registry))
       play.demand('RG13 only the lifted bar ends', () => `${play.registry.bars}` === standby.node, 0)
+    },
+  },
+  endedSince: {
+    title: '[RG13, RG9, RG10] a backup does not bring back a bar or a pause that has ended since',
+    network: [1, 3],
+    play(play) {
+      const { deciding: first, master, standby } = play
+      const third = play.hosts.find((host) => host !== master && host !== standby)!
+      first.operate({ act: 'evict', id: 'ended', node: third.node })
+      first.operate({ act: 'pause', until: (first.clock.wall() + 3_600_000) as UnixMs })
+      play.run(500)
+      const copy = play.registry
+      first.operate({ act: 'clear', node: third.node })
+      first.operate({ act: 'resume' })
+      play.run(500)
+      const version = (copy.version + 1) as Version
+      const backup = first.another({ ...copy, version, frozen: 'it is a backup', restoresItself: true })
+      play.point(backup)
+      play.demand('RG13 the registry is restored', () => play.deciding === backup && !isFrozen(play.registry))
+      const hasEnded = () => play.registry.bars.length === 0 && play.registry.pause === null
+      play.demand('RG13 what has ended stays so', () => copy.bars.length > 0 && copy.pause !== null && hasEnded(), 0)
     },
   },
   wrongOnce: {

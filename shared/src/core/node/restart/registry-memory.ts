@@ -59,7 +59,9 @@ function keptOf(view: RegistryView, before: KeptView | null): KeptView {
   const fields = Object.entries(view).filter(([name, value]) => name in KEPT_FIELDS && value !== undefined)
   const ended = before?.quarantine?.flatMap(({ node, order }) => (view.bars.includes(node) ? [] : { node, order }))
   const lifted = [...(before?.lifted ?? []), ...(ended ?? [])].slice(-LIMITS.nodesPerCluster)
-  return { ...(Object.fromEntries(fields) as KeptView), lifted }
+  const over = before?.pause && before.pause.until !== view.pause?.until ? [before.pause.until] : []
+  const resumed = [...(before?.resumed ?? []), ...over].slice(-LIMITS.nodesPerCluster)
+  return { ...(Object.fromEntries(fields) as KeptView), lifted, ...(resumed.length > 0 && { resumed }) }
 }
 
 /** Without what a clean failover changes, so that it waits for no further write. */

@@ -80,20 +80,26 @@ export function adopt(registry: Created, best: Best): FoundedRegistry {
     registry.offer !== undefined &&
     founded !== null &&
     Math.min(view.generation, grant.generation) > founded.lastGrant.generation
-  return withOperations(wasReplaced ? withoutEarlier(adopted, view) : adopted, view)
+  return withOperations(withoutEnded(adopted, view, wasReplaced), view)
 }
 
-/** RG13: another registry has decided meanwhile. A bar of this one ends only if the view has seen it end: the other may never have known it. */
-function withoutEarlier(registry: FoundedRegistry, { lifted = [] }: KeptView): FoundedRegistry {
+/**
+ * RG13: a copy has bars and a pause that may have ended since. They end only if the view has seen that: the nodes may never have known them.
+ * @param wasReplaced another registry has decided meanwhile, so the pause of this one does not count
+ */
+function withoutEnded(registry: FoundedRegistry, view: KeptView, wasReplaced: boolean): FoundedRegistry {
+  const { lifted = [], resumed = [] } = view
   const ended = registry.quarantine.filter((bar) =>
     lifted.some((one) => one.node === bar.node && one.order === bar.order),
   )
   const quarantine = registry.quarantine.filter((bar) => !ended.includes(bar))
   const bars = registry.bars.filter((node) => !ended.some((bar) => bar.node === node))
-  const orders = registry.orders.filter(({ node }) => bars.includes(node))
+  const hasEnded = (node: NodeId) => ended.some((bar) => bar.node === node)
+  const orders = registry.orders.filter(({ node }) => (wasReplaced ? bars.includes(node) : !hasEnded(node)))
   const dropped = registry.orders.filter((one) => !orders.includes(one)).map(({ id }) => id)
   const ordersSeen = registry.ordersSeen.filter((id) => !dropped.includes(id))
-  return { ...registry, quarantine, bars, orders, ordersSeen, pause: null }
+  const pause = wasReplaced || resumed.some((until) => until === registry.pause?.until) ? null : registry.pause
+  return { ...registry, quarantine, bars, orders, ordersSeen, pause }
 }
 
 /** RG13: the master's view, so that no other node can bar one. If the master has none, the newest. */
