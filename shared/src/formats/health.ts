@@ -25,6 +25,8 @@ type AlertCause =
   | 'fork'
   /** GU8, of `differs-from-network`. */
   | 'repairs-itself'
+  /** RG13, of `cluster-frozen`: the freeze does not end by itself. */
+  | 'frozen-by-operator'
   /** Of `slow-node`: short faults have repeated. */
   | 'recurs'
   /** Of `engine-behind`. */

@@ -127,6 +127,8 @@ export interface RegistryView extends ErrorLists {
   readonly holds?: readonly Hold[] | undefined
   /** Why the registry refuses all grants and changes until it is restored (RG8); null when it is not frozen. */
   readonly frozen: string | null
+  /** RG13: that freeze does not end by itself. Older authorities do not send it. */
+  readonly isFrozenByOperator?: true | undefined
   /** The master's statement of the sync set; null while the sync set is the one of the grant. */
   readonly reshape?: Jws | null | undefined
   /**

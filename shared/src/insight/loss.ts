@@ -141,11 +141,15 @@ function acrossCuts(overview: Overview, loss: Loss): readonly ClusterOutcome[] {
     const links = able.filter((other) => stayLinked(one, other.one, loss)).map((other) => other.one.node)
     return { ...voter, node: one.node, links }
   })
-  // Without a side, one master that reaches a quorum passes the votes on between the others.
+  // FL2: without a side, the masters pass the votes on from link to link. One that cannot vote does that too.
   const steady = clusters.flatMap(({ alone, master }) => (alone.outcome === 'unaffected' ? master! : []))
-  const stars = steady.map((hub) => steady.filter((other) => stayLinked(hub, other, loss)))
+  const groups = steady.map((first) => {
+    const reached = new Set([first])
+    for (const one of reached) for (const other of masters) if (stayLinked(one, other, loss)) reached.add(other)
+    return steady.filter((one) => reached.has(one))
+  })
   const side =
-    bestSide(voters, needed, overview.preferredSite ?? null) ?? stars.find(({ length }) => length >= needed) ?? null
+    bestSide(voters, needed, overview.preferredSite ?? null) ?? groups.find(({ length }) => length >= needed) ?? null
   const isKnown = side !== null || overview.clusters.every(knowsRegistry)
   const onSide = able.filter(({ one }) => side?.some(({ node }) => node === one.node))
   const isNew = masters.some((a) => masters.some((b) => reachEachOther(a, b) && !stayLinked(a, b, loss)))

@@ -107,7 +107,7 @@ export interface ClusterFacts extends ErrorLists {
   readonly nodes: readonly NodeFacts[]
   readonly recovering: boolean
   readonly frozen: string | null
-  /** RG13: that freeze does not end by itself. Only the control plane tells. */
+  /** RG13: that freeze does not end by itself. A node tells that with its alert. */
   readonly isFrozenByOperator?: true
   /** RG6: an operator has confirmed the fencing, and that still counts. */
   readonly isFenced?: boolean

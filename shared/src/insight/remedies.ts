@@ -172,7 +172,8 @@ export function endFreeze(facts: ClusterFacts): Remedy {
   const byHand = decide('operate/restore.md')
   if (away.length === 0) return remedy([byHand])
   const { steps, otherwise } = reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
-  return remedy(facts.isFrozenByOperator ? [...steps, byHand] : steps, otherwise)
+  const isToldByNode = facts.nodes.some(({ health }) => health.some(({ cause }) => cause === 'frozen-by-operator'))
+  return remedy(facts.isFrozenByOperator || isToldByNode ? [...steps, byHand] : steps, otherwise)
 }
 
 /** An evicted or revoked node may run too. */

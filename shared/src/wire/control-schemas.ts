@@ -129,6 +129,7 @@ export const registryViewSchema = z.object({
   errors: errorLists.errors.optional(),
   failures: errorLists.failures.optional(),
   frozen: id.why.nullable(),
+  isFrozenByOperator: z.literal(true).optional(),
   reshape: id.jws.nullable().optional(),
   recorded: id.jws.nullable().optional(),
   policy: id.count.optional(),
@@ -279,6 +280,7 @@ const memorySchema = z.object({
         .array(quarantineViewSchema.pick({ node: true, order: true }))
         .max(LIMITS.nodesPerCluster)
         .optional(),
+      resumed: z.array(id.unixMs).max(LIMITS.nodesPerCluster).optional(),
     })
     .nullable(),
   hearsay: credential.optional(),

@@ -160,3 +160,14 @@ test.each([
   const merged = mergeOverviews(node === null ? [telling, unaware] : [unaware, telling])
   expect(summaryOf(diagnose(merged))).toMatchObject({ well: false, cause: 'frozen' })
 })
+
+test('[DG4, RG13] a node says that a freeze needs its operator, so the advice does not end with a start', () => {
+  const stepsWith = (cause?: string) =>
+    stepsOf({
+      c1: { source: 'member', frozen: 'ann: work' },
+      'c1-n1': { health: [{ code: 'cluster-frozen', why: 'ann: work', cause }] },
+      'c1-n3': { up: false },
+    })
+  expect(stepsWith()).toEqual(['start c1-n3'])
+  expect(stepsWith('frozen-by-operator')).toEqual(['start c1-n3', 'decide'])
+})

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { judgeSeed } from '../../sim/diagnosis/judge.ts'
 
-// The last three seeds restore a registry whose master or sync set is outdated.
-test.each([1, 2, 3, 4, 5, 6, 159, 348, 419])(
+// 159, 348 and 419 restore an outdated registry. 1109 restarts a master in a stall, and in 1361 the votes cross three links.
+test.each([1, 2, 3, 4, 5, 6, 159, 348, 419, 1109, 1361])(
   'DG2, DG4: the diagnosis of seed %i is true, complete, effective and predictive',
   async (seed) => {
     expect((await judgeSeed(seed)).failure).toBeNull()

@@ -85,6 +85,11 @@ export class ChainWatch {
     return !isValidatorOnly(state) && ageMs >= setNow(state).policy.heartbeatBlockMs + LATE_MS
   }
 
+  /** After a restart, the time for a stall begins anew. Until it has passed, an overdue block that this master votes on shows nothing. */
+  isInDoubt(): boolean {
+    return this.#ports.state().consensus.kind === 'running' && this.isBlockDue()
+  }
+
   /** Blocks come although this node has links with too few masters: the others are there, and it does not reach them. */
   movesUnreached(): boolean {
     return this.#block?.hadQuorum === false && !this.isBlockDue()

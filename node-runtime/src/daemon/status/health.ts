@@ -41,6 +41,7 @@ export interface HealthPorts {
   readonly authorityRefuses: string | null
   /** RG8: why the control plane can grant nothing, although it answers. */
   readonly frozen?: string | null
+  readonly isFrozenByOperator?: boolean
   readonly whyAuthorityDown?: string | undefined
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
   readonly revoked: string | null
@@ -144,7 +145,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
       say('no-standby', `${why}: no node can take over without data loss`)
   }
   const frozen = ports.frozen ?? view?.frozen ?? whyOutdated(ports)
-  if (frozen !== null) say('cluster-frozen', frozen)
+  if (frozen !== null) say('cluster-frozen', frozen, ports.isFrozenByOperator ? 'frozen-by-operator' : undefined)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))
   return reasons

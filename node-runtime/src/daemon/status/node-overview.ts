@@ -67,7 +67,8 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
     const master = held === undefined ? null : { node: held.node, epoch: held.epoch, since: grantedAt(held.credential) }
     return { ...known, source: 'outside', master, nodes: linked.get(known.cluster) ?? [] }
   })
-  const chain = { height: tipHeight(state), lastBlockMsAgo, stands: stands !== null }
+  const ageMs = stands === null && sources.chain.isInDoubt() ? null : lastBlockMsAgo
+  const chain = { height: tipHeight(state), lastBlockMsAgo: ageMs, stands: stands !== null }
   return {
     network: config.genesis.network,
     at,

@@ -21,7 +21,7 @@ export interface ServiceSources {
   readonly operators: OperatorService | null
   readonly availability: Pick<AvailabilityRecorder, 'view' | 'runAt'>
   readonly repair: Pick<BlockRepair, 'failed'>
-  readonly chain: Pick<ChainWatch, 'otherResults' | 'movesUnreached'>
+  readonly chain: Pick<ChainWatch, 'otherResults' | 'movesUnreached' | 'isInDoubt'>
   readonly askToStop: AskToStop
   readonly disks: Disks
 }

@@ -87,6 +87,8 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   readonly #views: RegistryViews
   #refusal: { readonly code: string; readonly why: string } | null = null
   #frozen: string | null = null
+  /** Of the last view that the control plane has sent. */
+  isFrozenByOperator = false
 
   constructor(ports: AuthorityBridgePorts) {
     this.#ports = ports
@@ -139,6 +141,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#link?.send({ t: 'shown', ...shown })
     const isLost = welcome.state === null && shown.credential !== null
     this.#frozen = isLost ? 'the control plane has lost the registry of this cluster' : (welcome.state?.frozen ?? null)
+    this.isFrozenByOperator = welcome.state?.isFrozenByOperator === true
     this.#next(async () => {
       this.#ports.enqueue({ kind: 'authority', up: true })
       await this.#learnTable(welcome.masters)
@@ -183,6 +186,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   onState = (state: RegistryView): void => {
     if (this.#ports.arbiterNode !== null) return
     this.#frozen = state.frozen
+    this.isFrozenByOperator = state.isFrozenByOperator === true
     this.#next(() => this.#views.learn(state))
   }
 

@@ -38,6 +38,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     errors,
     failures,
     frozen: whyFrozen(registry),
+    ...(registry.frozen !== null && registry.restoresItself !== true && { isFrozenByOperator: true }),
     reshape: registry.reshape,
     ...(policyChange === undefined ? {} : { policy: policyChange.sequence }),
     credential,
