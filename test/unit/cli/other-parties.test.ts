@@ -77,6 +77,18 @@ describe('a survey of the network', () => {
     expect([...rival.tokens, ...second.tokens]).toEqual([undefined, undefined])
   })
 
+  test('[API12] sends the new token when its file has changed since the last survey', async () => {
+    const sibling = await node('c1-n2')
+    const own = await node('c1-n1', { 'c1-n2': sibling.address })
+    withToken()
+    const surveyor = new Surveyor({ urls: [own.address] })
+    onTestFinished(() => surveyor.close())
+    await surveyor.survey()
+    file('api.token', 'rotated\n')
+    await surveyor.survey()
+    for (const { tokens } of [own, sibling]) expect([...tokens]).toEqual(['Bearer secret', 'Bearer rotated'])
+  })
+
   test('[RT10] the inventory of a recovery is of its own network, also if BATON_URL names a node of another one', async () => {
     const own = await node('c1-n1', {}, { network: 'trade', height: 900 })
     vi.stubEnv('BATON_URL', (await node('c1-n1', {}, { network: 'rehearsal' })).address)

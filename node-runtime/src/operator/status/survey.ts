@@ -1,5 +1,6 @@
 /** DG2: the one collector of facts for a diagnosis. It asks the given nodes, those of this host, the control plane, and all nodes that these name. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { isErrorCode } from '@baton/shared/base/errors'
 import { compareTokens, type Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -64,7 +65,7 @@ export interface SurveyOptions {
   readonly network?: string | undefined
   /** How many of the named nodes one survey asks, masters first. Default: all. */
   readonly nodesMax?: number
-  /** Default: those of the environment. */
+  /** Default: those of the environment, which each survey reads again. */
   readonly credentials?: { readonly token?: string | undefined; readonly tls?: ClientTls | undefined }
 }
 
@@ -88,9 +89,9 @@ export async function surveyOnce(options: SurveyOptions, reported: readonly stri
 }
 
 export class Surveyor {
-  readonly token: ApiToken
+  token: ApiToken
   readonly #options: SurveyOptions
-  readonly #tls: ClientTls | undefined
+  #credentials: NonNullable<SurveyOptions['credentials']>
   /** `https://` or empty: nodes state their addresses without one. */
   #scheme = ''
   /** From earlier surveys too, so that a lost node does not vanish from the next one. */
@@ -104,13 +105,18 @@ export class Surveyor {
     const { urls, credentials = apiCredentials() } = options
     this.token = new ApiToken(credentials, urls)
     this.#options = options
-    this.#tls = credentials.tls
+    this.#credentials = credentials
     this.#network = options.network
   }
 
   /** @param reported addresses that the operator has not given @param central the overview of the control plane, if it gives one */
   async survey(reported: readonly string[] = [], central: Promise<Overview | null> | null = null): Promise<Survey> {
-    const { urls, own = [] } = this.#options
+    const { urls, own = [], credentials = apiCredentials() } = this.#options
+    if (!isDeepStrictEqual(credentials, this.#credentials)) {
+      this.#credentials = credentials
+      this.token = new ApiToken(credentials, urls)
+      await this.close()
+    }
     const turn = ++this.#turn
     const first = [...new Set([...urls, ...reported])]
     if (first.some((url) => url.startsWith('https://'))) this.#scheme = 'https://'
@@ -129,7 +135,9 @@ export class Surveyor {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#lines.values()].map(({ endpoint }) => endpoint.close()))
+    const closing = [...this.#lines.values()].map(({ endpoint }) => endpoint.close())
+    this.#lines.clear()
+    await Promise.all(closing)
   }
 
   async #askAll(urls: readonly string[], central: Promise<Overview | null> | null): Promise<Found> {
@@ -218,7 +226,7 @@ export class Surveyor {
   async #ask(url: string, probe?: () => Promise<string | null>): Promise<Told> {
     // A node may get the token later, when a given one names it.
     const key = `${url} ${this.token.for(url) !== undefined}`
-    const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#tls), turn: 0 }
+    const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#credentials.tls), turn: 0 }
     line.turn = this.#turn
     this.#lines.set(key, line)
     const { last } = line
