@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NetworkId } from '@baton/shared/base/ids'
@@ -146,6 +148,31 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     const { stdout } = await runBaton(['status'], { cwd: folder })
     expect(stdout).toMatch(/Start c1-n1\..*Start c1-n2\./s)
     expect(stdout).not.toContain('c1-n3')
+  })
+
+  /** A stopped node in the folder, with the ports that `network init` gives. Its one peer has its API at `peerApi`. */
+  async function deadNode(node: string, network: string, peerApi?: string): Promise<void> {
+    const closed = createServer().listen(0, '127.0.0.1')
+    await once(closed, 'listening')
+    const { port } = closed.address() as AddressInfo
+    await once(closed.close(), 'close')
+    const peer = `{ node = "c1-n1", cluster = "c1", address = "127.0.0.1:${Number(peerApi?.split(':')[1]) - 1}" }`
+    const lines = [
+      `node = "${node}"`,
+      `cluster = "${node.slice(0, 2)}"`,
+      `peers = [${peerApi === undefined ? '' : peer}]`,
+      `listen = { peer = "127.0.0.1:${port - 1}", api = "127.0.0.1:${port}" }`,
+    ]
+    writeFileSync(join(folder, 'baton.toml'), lines.join('\n'))
+    writeFileSync(join(folder, 'genesis.json'), JSON.stringify({ network }))
+  }
+
+  it('[DG2] finds the peers of a dead node on loopback without a control plane', async () => {
+    for (const [at, service] of services.entries())
+      service.status = () => statusOf(`c1-n${at + 1}`, { network: 'trade' } as never)
+    await deadNode('c1-n3', 'trade', url(0))
+    const { stdout } = await runBaton(['status'], { cwd: folder })
+    expect(stdout).toMatch(/^c1 +c1-n1 +x +master.*\nc1 +c1-n2 .*\nc1 +c1-n3 +- +silent/m)
   })
 
   it('does not call a node silent whose API is closed, but whose links are open', async () => {

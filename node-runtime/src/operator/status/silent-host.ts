@@ -12,16 +12,25 @@ export { nameLookups } from '../../platform/program/name-lookups.ts'
 const SEARCH_MS = 2_000
 const PROBE_MS = 500
 const GUESSES_MAX = 16
+const PORT_MAX = 65_535
 
-/** The masters that the control plane knows. Without it, the hosts of the configured peers, which may have their API at the same port. */
+/** The masters that the control plane knows. Without it, the configured peers. */
 export async function addressesElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {
   const masters = await mastersOf(own[0]!)
-  if (masters.length > 0) return masters
-  return own.flatMap(({ url, peers }) => {
-    const hosts = new Set(peers.flatMap(({ address }) => parseAddress(address)?.host ?? []))
-    const elsewhere = [...hosts].filter((host) => !isLoopback(host)).slice(0, GUESSES_MAX)
-    return elsewhere.map((host) => formatAddress({ ...parseAddress(url)!, host }))
-  })
+  return masters.length > 0 ? masters : own.flatMap(likelyApis)
+}
+
+/** A configuration has no API addresses of peers. Another host may use the same port. Nodes that share a host have the next port, as `network init` gives it. */
+function likelyApis({ listens, peers }: OwnNode): readonly string[] {
+  const [api, link] = listens.map(parseAddress)
+  const hasNextPort = api!.port - 1 === link?.port
+  const guesses = peers
+    .flatMap(({ address }) => parseAddress(address) ?? [])
+    .flatMap(({ host, port }) => [
+      ...(isLoopback(host) ? [] : [formatAddress({ host, port: api!.port })]),
+      ...(hasNextPort && port < PORT_MAX ? [formatAddress({ host, port: port + 1 })] : []),
+    ])
+  return [...new Set(guesses)].slice(0, GUESSES_MAX)
 }
 
 async function mastersOf({ genesisFile, authorityUrl }: OwnNode): Promise<readonly string[]> {
