@@ -9,9 +9,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ChainProgress, KnownNode, MastersAnswer, NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/network-lines.ts'
+import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { type Surveyed, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
-import { viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
+import { viewForeign, viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
@@ -112,8 +113,21 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     const both = `${url(0)},${url(1)}`
     const { status, stdout } = await runBaton(['status', '--url', both])
     expect(status).toBe(78)
-    expect(stdout).toContain(`c9-n1 is of another network, hub. To see that one: baton status --url ${url(1)}`)
+    expect(stdout).toContain(`Another network, hub, has c9-n1. To see that one: baton status --url ${url(1)}`)
     expect(stdout).toContain('NOT VOTING: c9')
+  })
+
+  it('[DG3] --check judges the chain of each asked network, in any order', async () => {
+    services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
+    const check = async (chain: ChainProgress, ...order: number[]) => {
+      services[1]!.status = () => statusOf('c9-n1', { network: 'hub', height: 70, chain } as never)
+      return runBaton(['status', '--check', '--url', order.map(url).join()])
+    }
+    expect((await check(MOVES, 0, 1)).status).toBe(0)
+    expect((await check(STALLED, 1, 0)).status).toBe(76)
+    const { status, stdout } = await check(STALLED, 0, 1)
+    expect(status).toBe(76)
+    expect(stdout).toMatch(/^The chain moves: height 9,.*^Another network, hub,.*^THE CHAIN HAS STALLED .* height 70/ms)
   })
 
   it('finds the node of this host by its configuration', async () => {
@@ -173,6 +187,19 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     await deadNode('c1-n3', 'trade', url(0))
     const { stdout } = await runBaton(['status'], { cwd: folder })
     expect(stdout).toMatch(/^c1 +c1-n1 +x +master.*\nc1 +c1-n2 .*\nc1 +c1-n3 +- +silent/m)
+  })
+
+  it('[DG2] counts a dead node of this host for the network of its genesis', async () => {
+    services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
+    await deadNode('c9-n1', 'hub')
+    const own = ownNodes([join(folder, 'baton.toml')])
+    const options = { urls: [url(0), own[0]!.url], own, onlyGiven: true }
+    const { nodes, foreign } = await surveyOnce(options)
+    expect([nodes.map(({ node }) => node), [...foreign]]).toEqual([['c1-n1'], [['hub', [own[0]!.url]]]])
+    const other = await surveyOnce({ ...options, network: 'hub', urls: foreign.get('hub')! })
+    const { lines, diagnosis } = viewForeign('hub', other, false)
+    expect(diagnosis.chain).toBe('unknown')
+    expect(lines.join('\n')).toMatch(/^Another network, hub, has c9-n1\.$.*Start c9-n1\./ms)
   })
 
   it('does not call a node silent whose API is closed, but whose links are open', async () => {

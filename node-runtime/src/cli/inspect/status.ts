@@ -1,8 +1,8 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { noAnswerFrom } from '../../operator/status/ask-node.ts'
 import { startOf } from '../../operator/status/start.ts'
-import { loadSilentHost, Surveyor } from '../../operator/status/survey.ts'
-import { type View, viewNetwork, viewNodes, withForeign } from '../../operator/status/view.ts'
+import { loadSilentHost, Surveyor, surveyOnce } from '../../operator/status/survey.ts'
+import { type View, viewForeign, viewNetwork, viewNodes } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import type { Options } from './commands.ts'
@@ -13,7 +13,7 @@ const CLEAR_SCREEN = '\x1b[H\x1b[2J'
 /**
  * Shows the whole network, which one node is enough to find; with several `--url`, only their nodes.
  * @throws BatonError UNREACHABLE after the view, when a node that was named does not answer, or no node at all; NOT_VOTING when the
- *   cluster of an asked node does not vote in the chain of its engine, or may not; with `check`, UNREACHABLE if it is unknown whether the chain moves
+ *   cluster of an asked node does not vote in the chain of its engine, or may not; with `check`, UNREACHABLE if it is unknown whether a chain moves
  */
 export async function status({ url, json = false, watch = false, check = false }: Options['status']): Promise<void> {
   const start = startOf(url)
@@ -21,42 +21,50 @@ export async function status({ url, json = false, watch = false, check = false }
   const surveyor = new Surveyor({ ...start, onlyGiven })
   const look = async () => {
     const survey = await surveyor.survey()
-    return withForeign(onlyGiven ? viewNodes(survey, json) : viewNetwork(survey, start, json), survey, json)
+    const foreign = [...survey.foreign].map(async ([network, urls]) =>
+      viewForeign(network, await surveyOnce({ ...start, onlyGiven, network, urls }), json),
+    )
+    return [onlyGiven ? viewNodes(survey, json) : viewNetwork(survey, start.named, json), ...(await Promise.all(foreign))]
   }
   if (watch) return follow(look, json)
-  const { lines, silent, absent, diagnosis } = await look().finally(() => surveyor.close())
-  print(lines.join('\n'))
-  if (check && diagnosis.chain === 'stands') {
+  const views = await look().finally(() => surveyor.close())
+  print(textOf(views))
+  if (check && views.some(({ diagnosis }) => diagnosis.chain === 'stands')) {
     process.exitCode = EXIT_STATUS.peer
     return
   }
-  const isAnswered = silent.length === 0 || (check && diagnosis.chain === 'moves')
-  if (isAnswered && absent.length === 0) {
-    if (!check || diagnosis.chain === 'moves') return
+  const moves = views.every(({ diagnosis }) => diagnosis.chain === 'moves')
+  const silent = views.flatMap((view) => view.silent)
+  const absent = [...new Set(views.flatMap((view) => view.absent))]
+  if (silent.length > 0 && !(check && moves)) {
+    const isGuessed = !start.named && start.own.length === 0
+    const remedy = 'ask another node with --url HOST:PORT, or run this in the folder of the silent node'
+    throw noAnswerFrom(silent, isGuessed ? remedy : undefined)
+  }
+  if (absent.length > 0)
+    throw new BatonError('NOT_VOTING', `the check of the votes has failed for cluster ${absent.join(', ')}`)
+  if (check && !moves) {
     throw new BatonError('UNREACHABLE', 'it is unknown whether the chain moves', {
       why: 'the nodes that have answered see too little of the network',
       remedy: 'try again, also at a node of another site',
     })
   }
-  if (isAnswered)
-    throw new BatonError('NOT_VOTING', `the check of the votes has failed for cluster ${absent.join(', ')}`)
-  const isGuessed = !start.named && start.own.length === 0
-  throw noAnswerFrom(
-    silent,
-    isGuessed ? 'ask another node with --url HOST:PORT, or run this in the folder of the silent node' : undefined,
-  )
+}
+
+function textOf(views: readonly View[]): string {
+  return views.flatMap(({ lines }) => lines).join('\n')
 }
 
 /** Runs until it is interrupted. A node that is silent now may answer the next time. */
-async function follow(look: () => Promise<View>, json: boolean): Promise<never> {
+async function follow(look: () => Promise<readonly View[]>, json: boolean): Promise<never> {
   endWithOutput()
   // PKG9: an upgrade may replace that code before a node falls silent.
   await loadSilentHost()
   const [before, after] = json ? ['', ''] : process.stdout.isTTY ? [CLEAR_SCREEN, ''] : ['', '\n']
   for (;;) {
-    const { lines } = await look()
+    const text = textOf(await look())
     process.stdout.write(before)
-    print(`${lines.join('\n')}${after}`)
+    print(`${text}${after}`)
     await new Promise((resolve) => setTimeout(resolve, REFRESH_MS))
   }
 }

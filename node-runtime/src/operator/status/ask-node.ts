@@ -110,6 +110,10 @@ export async function askAt(url: string, endpoint: Endpoint): Promise<Told> {
   }
 }
 
+export function statusesOf(told: readonly Pick<Told, 'answer'>[]): readonly NodeStatus[] {
+  return told.flatMap(({ answer }) => answer?.status ?? [])
+}
+
 /** An address that has failed quickly and is open is not that of a node that hangs: a proxy or another program has answered. */
 async function silenceAt(url: string, waitedMs: number): Promise<Silence | undefined> {
   const { hostname, port, protocol } = new URL(url)

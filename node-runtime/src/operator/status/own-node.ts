@@ -15,6 +15,8 @@ export interface OwnNode {
   readonly file: string
   readonly node: string
   readonly cluster: string
+  /** Undefined: its genesis cannot be read. */
+  readonly network: string | undefined
   readonly url: string
   /** `host:port` of its API, and for the other nodes. */
   readonly listens: readonly string[]
@@ -54,6 +56,7 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
       return [
         {
           ...{ file: resolve(file), node, cluster, url, authorityUrl: authority?.url ?? null },
+          network: networkIn(absolute(genesis)),
           listens: [listen.api, listen.peer ?? []].flat(),
           peers,
           dataFolder: absolute(data),
@@ -66,6 +69,14 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
       return []
     }
   })
+}
+
+function networkIn(genesisFile: string): string | undefined {
+  try {
+    return z.string().parse(JSON.parse(readText(genesisFile)).network)
+  } catch {
+    return undefined
+  }
 }
 
 /** Without the lines that are no TOML, so that a mistyped file still says which node it belongs to. */

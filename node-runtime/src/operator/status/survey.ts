@@ -5,6 +5,7 @@ import { isErrorCode } from '@baton/shared/base/errors'
 import { compareTokens, type Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeFacts, Overview } from '@baton/shared/insight/overview'
+import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import type { ClientTls } from '../../client/connections.ts'
@@ -13,7 +14,7 @@ import type { NamedNode } from '../../client/named-nodes.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
 import { EXPLANATIONS } from '../../platform/program/explain-error.ts'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
-import { type Answer, askAt, endpointOf, silentHost, type Told } from './ask-node.ts'
+import { type Answer, askAt, endpointOf, silentHost, statusesOf, type Told } from './ask-node.ts'
 import { membersIn } from './members-line.ts'
 import type { OwnNode } from './own-node.ts'
 import { overviewOfSurvey } from './survey-overview.ts'
@@ -46,8 +47,10 @@ export interface Survey {
   readonly asked: readonly Told[]
   /** By cluster and name, without those of former members. */
   readonly nodes: readonly Surveyed[]
-  /** Those of `asked` that answer for another network. `nodes` and `overview` lack them. */
-  readonly foreign: readonly Told[]
+  /** The nodes of this host in this network. */
+  readonly own: readonly OwnNode[]
+  /** The addresses among `asked` that belong to other networks, by network. `nodes` and `overview` lack them. */
+  readonly foreign: ReadonlyMap<string, readonly string[]>
   /** All that was found, for `diagnose`. */
   readonly overview: Overview
 }
@@ -59,9 +62,9 @@ export interface SurveyOptions {
   readonly urls: readonly string[]
   /** Otherwise the nodes that the answers name are asked too. */
   readonly onlyGiven?: boolean
-  /** The nodes of this host. Their addresses are among `urls`. */
+  /** The nodes of this host. Only those count whose addresses are among `urls`. */
   readonly own?: readonly OwnNode[]
-  /** Nodes of other networks are left out. Default: that of the first answer. */
+  /** Nodes of other networks are left out. Default: that of the first answer, or else of the first node of this host. */
   readonly network?: string | undefined
   /** How many of the named nodes one survey asks, masters first. Default: all. */
   readonly nodesMax?: number
@@ -111,7 +114,7 @@ export class Surveyor {
 
   /** @param reported addresses that the operator has not given @param central the overview of the control plane, if it gives one */
   async survey(reported: readonly string[] = [], central: Promise<Overview | null> | null = null): Promise<Survey> {
-    const { urls, own = [], credentials = apiCredentials() } = this.#options
+    const { urls, own: onHost = [], credentials = apiCredentials() } = this.#options
     if (!isDeepStrictEqual(credentials, this.#credentials)) {
       this.#credentials = credentials
       this.token = new ApiToken(credentials, urls)
@@ -121,6 +124,8 @@ export class Surveyor {
     const first = [...new Set([...urls, ...reported])]
     if (first.some((url) => url.startsWith('https://'))) this.#scheme = 'https://'
     let found = await this.#askAll(first, central)
+    this.#network ??= onHost[0]?.network
+    const own = onHost.filter((one) => urls.includes(one.url) && [undefined, this.#network].includes(one.network))
     if (own.length > 0 && isAlone(found.nodes, own)) {
       const others = await (await loadSilentHost()).addressesElsewhere(own)
       if (others.length > 0) found = { ...found, nodes: (await this.#askAll(others, central)).nodes }
@@ -130,8 +135,12 @@ export class Surveyor {
     // LM10: a member can name new addresses for ever.
     for (const [key, line] of this.#lines)
       if (line.turn < turn && line.asking === undefined && this.#lines.delete(key)) await line.endpoint.close()
-    const foreign = found.asked.filter(({ answer }) => answer !== null && answer.status.network !== this.#network)
-    return { ...found, foreign, overview: overviewOfSurvey(found.nodes, await central) }
+    const foreign = new Map<string, readonly string[]>()
+    for (const { url, answer } of found.asked) {
+      const its = answer?.status.network ?? onHost.find((one) => one.url === url)?.network
+      if (its !== undefined && its !== this.#network) foreign.set(its, [...(foreign.get(its) ?? []), url])
+    }
+    return { ...found, own, foreign, overview: overviewOfSurvey(found.nodes, await central) }
   }
 
   async close(): Promise<void> {
@@ -201,9 +210,9 @@ export class Surveyor {
       said = again.filter(learn).flatMap(({ nodes }) => nodes)
     }
     const links = linkedIn(said)
-    const sites = sitesIn([...answered.values()].flatMap(({ answer }) => answer ?? []))
-    const former: readonly string[] =
-      membersIn([...answered.values()].flatMap(({ answer }) => answer?.status ?? []))?.former ?? []
+    const statuses = statusesOf([...answered.values()])
+    const sites = sitesIn(statuses)
+    const former: readonly string[] = membersIn(statuses)?.former ?? []
     const present = [...this.#named].filter(([, { cluster }]) => !former.includes(cluster))
     const nodes = present.map(([key, { cluster, node }]): [string, Surveyed] => {
       const site = sites.get(node) ?? null
@@ -280,8 +289,7 @@ function isAddress(url: string): boolean {
 }
 
 /** A node's own word counts last. */
-function sitesIn(answers: readonly Answer[]): ReadonlyMap<string, string | null> {
-  const statuses = answers.map(({ status }) => status)
+function sitesIn(statuses: readonly NodeStatus[]): ReadonlyMap<string, string | null> {
   const unreached = statuses.flatMap(({ peers }) => peers?.unreached ?? []).filter(({ site }) => site !== null)
   return new Map([...unreached, ...statuses].map(({ node, site }) => [node, site]))
 }

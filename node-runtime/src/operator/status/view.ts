@@ -13,7 +13,7 @@ import type { Overview } from '@baton/shared/insight/overview'
 import { lastResorts } from '@baton/shared/insight/to-do'
 import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
-import type { Told } from './ask-node.ts'
+import { statusesOf, type Told } from './ask-node.ts'
 import { diskLines } from './disk-line.ts'
 import { historyLines } from './history-lines.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
@@ -30,10 +30,9 @@ import {
   votingsIn,
 } from './network-lines.ts'
 import { networkTable, nodeTable, problemLines } from './render.ts'
-import type { Start } from './start.ts'
 import type { Survey } from './survey.ts'
 
-type Shown = Omit<Survey, 'foreign'>
+type Shown = Omit<Survey, 'own' | 'foreign'> & Partial<Pick<Survey, 'own'>>
 
 export interface View {
   readonly lines: readonly string[]
@@ -44,24 +43,30 @@ export interface View {
   readonly diagnosis: Diagnosis
 }
 
-/** A host can have nodes of several networks. The view shows one, but must not hide that a validator of another one does not vote. */
-export function withForeign(view: View, { foreign }: Survey, json: boolean): View {
-  const others = foreign.map(({ url, answer }) => {
-    const { node, cluster, network, voting } = answer!.status
-    const votings = voting ? { [cluster]: voting } : {}
-    const line = `${node} is of another network, ${network}. To see that one: baton status --url ${url}`
-    return { lines: ['', line, ...votingLines(votings)], absent: absentOf(votings, [{ cluster }]) }
-  })
-  const lines = json ? view.lines : [view, ...others].flatMap(({ lines }) => lines)
-  return { ...view, lines, absent: [...new Set([view, ...others].flatMap(({ absent }) => absent))] }
+function judge({ asked, own = [], overview }: Shown, isSilenceAnError: boolean): Omit<View, 'lines'> {
+  return {
+    silent: isSilenceAnError ? asked.filter(({ answer }) => answer === null) : [],
+    absent: absentOf(votingsIn(overview), [...own, ...statusesOf(asked)]),
+    diagnosis: diagnose(overview),
+  }
+}
+
+/** A host can have nodes of several networks. The table shows one, and each other one gets its diagnosis. */
+export function viewForeign(network: string, survey: Shown, json: boolean): View {
+  const { asked, nodes, own = [] } = survey
+  const found = judge(survey, false)
+  const names = new Set([...statusesOf(asked), ...own].map(({ node }) => node))
+  const url = nodes.find(({ answer }) => answer !== null)?.url
+  const line = `Another network, ${network}, has ${[...names].join(', ')}.${url ? ` To see that one: baton status --url ${url}` : ''}`
+  return { lines: json ? [] : ['', line, ...headLines(found.diagnosis, statusesOf(nodes))], ...found }
 }
 
 /** The named nodes only. */
-export function viewNodes({ asked: told, overview }: Shown, json: boolean): View {
-  const silent = told.filter(({ answer }) => answer === null)
-  const statuses = told.flatMap(({ answer }) => answer?.status ?? [])
-  const diagnosis = diagnose(overview)
-  const found = { silent, absent: absentOf(votingsIn(overview), statuses), diagnosis }
+export function viewNodes(survey: Shown, json: boolean): View {
+  const { asked: told, nodes, overview } = survey
+  const statuses = statusesOf(nodes)
+  const found = judge(survey, true)
+  const { diagnosis } = found
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
   const explained = told.flatMap(({ answer }) => {
     const reasons = answer?.health.reasons.filter(({ code }) => hasTrait(code, 'quoted')) ?? []
@@ -81,15 +86,13 @@ export function viewNodes({ asked: told, overview }: Shown, json: boolean): View
   return { lines, ...found }
 }
 
-export function viewNetwork(survey: Shown, start: Start, json: boolean): View {
+/** @param isNamed the operator has named the addresses */
+export function viewNetwork(survey: Shown, isNamed: boolean, json: boolean): View {
   const { asked, nodes, overview } = survey
-  const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
-  const members = membersLines([...statuses, ...asked.flatMap(({ answer }) => answer?.status ?? [])])
-  const isError = start.named || statuses.length === 0
-  const silent = isError ? asked.filter(({ answer }) => answer === null) : []
-  const own = [...start.own, ...asked.flatMap(({ answer }) => answer?.status ?? [])]
-  const diagnosis = diagnose(overview)
-  const found = { silent, absent: absentOf(votingsIn(overview), own), diagnosis }
+  const statuses = statusesOf(nodes)
+  const members = membersLines(statusesOf([...nodes, ...asked]))
+  const found = judge(survey, isNamed || statuses.length === 0)
+  const { diagnosis } = found
   if (json) return { lines: networkJson(survey, diagnosis), ...found }
   if (statuses.length === 0) {
     const head = nodes.length === 0 ? [] : [...diagnosisLines(diagnosis), '']
@@ -179,12 +182,11 @@ function furtherLines({ problems }: Diagnosis): readonly string[] {
 
 /** One object for each node that was asked. The first one also has the whole network. */
 function networkJson({ asked, nodes }: Shown, diagnosis: Diagnosis): readonly string[] {
-  const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
   const voting = votingsIn(diagnosis.overview)
   const network = {
     ...(Object.keys(voting).length === 0 ? {} : { voting }),
     diagnosis: summaryOf(diagnosis),
-    chain: chainOf(statuses),
+    chain: chainOf(statusesOf(nodes)),
     split: diagnosis.overview.split ? splitIn(nodes) : null,
     nodes: nodes.map(({ cluster, node, site, url, answer, why, linked }) => ({
       cluster,
