@@ -6,6 +6,7 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { startLocalConsole } from '../../../node-runtime/src/operator/console/local/server.ts'
 import { Sources } from '../../../node-runtime/src/operator/console/local/sources.ts'
 import { exchange } from '../../../node-runtime/src/platform/http/http-exchange.ts'
+import { serve } from '../../support/connections/serve.ts'
 import { answerOf, overviewOf } from './overviews.ts'
 
 const OPERATIONS = '/v1/networks/trade/clusters/c1/acts'
@@ -107,6 +108,30 @@ test.each([
   asked = []
   await ask('/v1/query?path=x')
   expect(asked).toEqual(['node-1 undefined'])
+})
+
+test('[DG2] a poll asks a node once, and for its other answers only after a change or while the chain has stalled', async () => {
+  let [overview, paths] = [overviewOf(), [] as string[]]
+  const address = await serve((request, response) => {
+    paths.push(request.url!)
+    response.end(answerOf('c1-n1', overview, request.url))
+  })
+  const sources = new Sources({ authorityUrl: null, tokens: [], urls: [address], credentials: {} })
+  onTestFinished(() => sources.close())
+  const poll = async (changes: Record<string, object>, height: number, stands = false) => {
+    overview = overviewOf(changes, { chain: { height, lastBlockMsAgo: height, stands } })
+    paths = []
+    return { seen: await sources.look(), requests: paths.length }
+  }
+  expect((await poll({}, 9)).requests).toBe(4)
+  const { seen } = await poll({ 'c1-n1': { height: 12 }, 'c1-n2': { lag: 3 } }, 12)
+  expect(paths).toEqual(['/v1/overview'])
+  expect(seen.chain).toEqual({ height: 12, lastBlockMsAgo: 12, stands: false })
+  expect(seen.clusters[0]!.nodes).toMatchObject([{ height: 12 }, { lag: 3 }, {}])
+  const lost = { 'c1-n2': { up: false } }
+  expect((await poll(lost, 13)).requests).toBe(4)
+  expect((await poll(lost, 14)).requests).toBe(1)
+  expect((await poll(lost, 14, true)).requests).toBe(4)
 })
 
 test('the page comes with a strict content security policy', async () => {

@@ -75,39 +75,57 @@ export async function askNode(url: string, token: ApiToken, tls: ClientTls | und
   return askAt(url, endpoint).finally(() => endpoint.close())
 }
 
-/** Never rejects. */
-export async function askAt(url: string, endpoint: Endpoint): Promise<Told> {
+/** Never rejects. @param last an earlier answer, for a caller that needs only overviews: while that changes only in its figures, one request is enough */
+export async function askAt(url: string, endpoint: Endpoint, last?: Told): Promise<Told> {
   let stale: Stale | null = null
   const onSaid = (said: SaidOfItself) => {
     stale = said.stale
   }
   const began = performance.now()
   try {
-    const [status, health, nodes, seen] = await Promise.all([
+    const seen = endpoint
+      .request({ method: 'GET', path: '/v1/overview', onSaid })
+      .then((answer) => inert(overviewSchema.safeParse(answer).data ?? null))
+    const same = last?.answer?.overview ? withFigures(last.answer, await seen) : null
+    if (same !== null) return { ...last!, answer: { ...same, stale } }
+    const [status, health, nodes, overview] = await Promise.all([
       endpoint.request({ method: 'GET', path: '/v1/status', field: 'node' }) as Promise<NodeStatus>,
       endpoint.request({ method: 'GET', path: '/health', alsoGood: [503] }) as Promise<Health>,
       endpoint
         .request({ method: 'GET', path: '/v1/masters' })
         .then(nodesNamedIn)
         .catch(() => []),
-      endpoint.request({ method: 'GET', path: '/v1/overview', onSaid }).catch(() => null),
+      seen.catch(() => null),
     ])
     const row = rowSchema.safeParse({ status, health }).data
     if (row === undefined) return { url, answer: null, why: `${url} does not answer as a node does`, nodes: [] }
-    const overview = overviewSchema.safeParse(seen).data
     const isOwn = overview?.node === status.node && overview.network === status.network
-    return {
-      url,
-      answer: inert({ status: Object.assign(status, row.status), health, overview: isOwn ? overview : null, stale }),
-      why: '',
-      nodes: inert(nodes),
-    }
+    const said = inert({ status: Object.assign(status, row.status), health })
+    return { url, answer: { ...said, overview: isOwn ? overview : null, stale }, why: '', nodes: inert(nodes) }
   } catch (error) {
     const why = oneLine(messageOf(error))
     const remedy = remedyOf(error)
     const silence = remedy === undefined ? await silenceAt(endpoint.url, performance.now() - began) : undefined
     return { url, answer: null, why, remedy, silence, cause: error, nodes: [] }
   }
+}
+
+/** The earlier answer with the heights and times of this overview. Null: more has changed, or the chain has stalled, and then the results in a status count. */
+function withFigures(last: Answer, overview: Overview | null): Answer | null {
+  if (overview?.chain?.stands !== false || shapeOf(overview) !== shapeOf(last.overview!)) return null
+  const { height, lastBlockMsAgo } = overview.chain
+  const { engine } = overview.clusters.flatMap(({ nodes }) => nodes).find(({ node }) => node === overview.node) ?? {}
+  const figures = { height, chain: { lastBlockMsAgo, stands: null }, resultHash: null, engine }
+  return { ...last, overview, status: { ...last.status, ...figures } as NodeStatus }
+}
+
+/** The parts of an overview that change whenever the other answers of its node say something new to a survey. */
+function shapeOf({ network, node, controlPlaneUp, split, isSplitTold, clusters }: Overview): string {
+  const shapes = clusters.map(({ cluster, observer, master, nodes }) => {
+    const states = nodes.map(({ node, role, up, apiAddress, links, health }) => [node, role, up, apiAddress, links, health])
+    return [cluster, observer, master, states]
+  })
+  return JSON.stringify([network, node, controlPlaneUp, split, isSplitTold, shapes])
 }
 
 export function statusesOf(told: readonly Pick<Told, 'answer'>[]): readonly NodeStatus[] {

@@ -68,6 +68,8 @@ export interface SurveyOptions {
   readonly network?: string | undefined
   /** How many of the named nodes one survey asks, masters first. Default: all. */
   readonly nodesMax?: number
+  /** The caller reads only overviews, so later surveys fetch the other answers of a node only after a change. */
+  readonly onlyOverviews?: boolean
   /** Default: those of the environment, which each survey reads again. */
   readonly credentials?: { readonly token?: string | undefined; readonly tls?: ClientTls | undefined }
 }
@@ -242,7 +244,9 @@ export class Surveyor {
     const ask = async (): Promise<Told> => {
       const why = last?.answer ? null : ((await probe?.()) ?? null)
       line.last =
-        why === null ? await askAt(url, line.endpoint) : { url, answer: null, why, silence: 'unreachable', nodes: [] }
+        why === null
+          ? await askAt(url, line.endpoint, this.#options.onlyOverviews ? last : undefined)
+          : { url, answer: null, why, silence: 'unreachable', nodes: [] }
       line.asking = undefined
       return line.last
     }

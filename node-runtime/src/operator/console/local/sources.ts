@@ -50,7 +50,7 @@ export class Sources {
     this.#tokens = options.tokens
     this.#readers = options.urls.map((url) => ({ url, stale: null }))
     const network = options.tokens[0]?.operator.network
-    this.#surveyor = new Surveyor({ ...options, network, nodesMax: LIMITS.consoleNodes })
+    this.#surveyor = new Surveyor({ ...options, network, nodesMax: LIMITS.consoleNodes, onlyOverviews: true })
   }
 
   get operators(): LocalOverview['operators'] {
