@@ -50,8 +50,6 @@ export type AlertTrait =
   | 'of-wait'
   /** Left out once the control plane has named a split as the cause, because its remedy is then wrong. */
   | 'sign-of-cut'
-  /** `baton status` quotes its message, because the code does not say what ends it. */
-  | 'quoted'
   /** A warning that can keep the node from catching up or taking over, and so explains such a problem. */
   | 'holds-up'
   /** A key may be in use twice. It always pages, and only a lost vote comes before it in the diagnosis. */
@@ -242,7 +240,6 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['quoted'],
     fix: ['fix-network', 'fix-setting'],
     setting: 'authority.url',
     meaning:
@@ -262,7 +259,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['of-wait', 'quoted'],
+    traits: ['of-wait'],
     fix: ['wait', 'decide'],
     meaning: "A restarted follower does not know the highest epoch yet, or is a standby without its master's log.",
     remedy: 'Start the nodes that the message names: [restarts](operate/restarts.md#what-a-restarted-node-waits-for).',
@@ -271,7 +268,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['of-wait', 'quoted'],
+    traits: ['of-wait'],
     fix: ['wait', 'decide'],
     meaning: 'A restarted master waits for other nodes, and does not vote yet.',
     remedy: 'Start the nodes that the message names: [restarts](operate/restarts.md#what-a-restarted-node-waits-for).',
@@ -290,7 +287,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['own-problem', 'quoted'],
+    traits: ['own-problem'],
     fix: ['wait', 'decide'],
     meaning: 'The master may lack votes of its predecessor, and does not vote yet.',
     remedy: 'Wait, or start the nodes that the message names, which ends the recovery early.',
@@ -299,7 +296,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['of-wait', 'sign-of-cut', 'quoted'],
+    traits: ['of-wait', 'sign-of-cut'],
     fix: ['wait', 'fix-host'],
     meaning: "A node that the master needs does not acknowledge the entries of the master's log.",
     remedy:
@@ -329,7 +326,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['own-problem', 'quoted'],
+    traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The node is barred.',
     remedy: '[Barred nodes](operate/operating.md#barred-nodes).',
@@ -358,7 +355,6 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
-    traits: ['quoted'],
     fix: ['decide'],
     meaning:
       'A [probe](../shared/RULES.md#rg14-probes) of the control plane has found that no new connection can be made, its TLS certificate ends soon, or its disk is nearly full.',
@@ -414,7 +410,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
-    traits: ['starts-at-zero', 'of-ledger', 'quoted'],
+    traits: ['starts-at-zero', 'of-ledger'],
     fix: ['decide'],
     meaning:
       'This node is to [drop old blocks](storage/retention.md#the-last-copy), and neither its cluster nor enough other members keep or archive them. So it keeps them, and its disk fills.',
@@ -424,7 +420,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: false,
-    traits: ['starts-at-zero', 'quoted'],
+    traits: ['starts-at-zero'],
     fix: ['back-up', 'decide'],
     meaning:
       'The newest [backup](storage/backup.md#back-up-every-day) is too old or missing, or the blocks that follow it are gone.',
@@ -435,7 +431,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['starts-at-zero', 'of-ledger', 'quoted'],
+    traits: ['starts-at-zero', 'of-ledger'],
     fix: ['decide'],
     meaning:
       'The [archive](storage/archives.md#a-gap) folder lacks blocks that this node does not have, or the node [cannot execute the later blocks](storage/copies.md#later-blocks-that-a-node-cannot-execute) of a folder. The message says which.',
@@ -590,7 +586,7 @@ const TABLE = {
     health: 'unhealthy',
     notify: 'page',
     blocksHome: true,
-    traits: ['of-disk', 'quoted'],
+    traits: ['of-disk'],
     fix: ['free-space'],
     meaning: 'The disk is full. The node neither votes nor stores blocks, and only answers reads.',
     remedy: '[Make room](storage/disk.md#make-room). The node then goes on by itself.',
@@ -599,7 +595,7 @@ const TABLE = {
     health: 'warning',
     notify: 'page',
     blocksHome: true,
-    traits: ['quoted', 'holds-up'],
+    traits: ['holds-up'],
     fix: ['free-space'],
     explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck'],
     meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
@@ -648,7 +644,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['starts-at-zero', 'quoted'],
+    traits: ['starts-at-zero'],
     fix: ['fix-host'],
     meaning:
       'A node is [clearly slower](operate/moves.md#slow-nodes) than another node of its cluster. The message has the figures. The node and its master raise it. Or a fault that is too short for an alert has come five times in ten minutes.',
@@ -733,7 +729,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['quoted', 'starts-at-zero'],
+    traits: ['starts-at-zero'],
     fix: [],
     meaning:
       'A call into the module has [ended the node](ledger/module-limits.md#a-call-that-ends-the-node), which now refuses its sender or its action.',
@@ -743,7 +739,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['quoted', 'starts-at-zero'],
+    traits: ['starts-at-zero'],
     fix: [],
     meaning:
       'The node computed a wrong result, and has [repaired itself](../shared/RULES.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
@@ -788,7 +784,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: false,
-    traits: ['starts-at-zero', 'quoted'],
+    traits: ['starts-at-zero'],
     fix: ['decide'],
     meaning:
       "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share, or cannot hide its share or PIN from the chain's daemon.",

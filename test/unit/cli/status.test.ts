@@ -12,7 +12,7 @@ import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/ne
 import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { type Surveyed, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
-import { viewForeign, viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
+import { viewForeign, viewNetwork } from '../../../node-runtime/src/operator/status/view.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
@@ -259,9 +259,8 @@ c1-n1  no link with site y (c1-n2): check`)
     const said = async (...verifiers: readonly (string | undefined)[]) => {
       for (const [at, verifier] of verifiers.entries())
         services[at]!.status = () => statusOf(`c1-n${at + 1}`, { verifier } as never)
-      return viewNodes(await surveyOnce({ urls: [url(0), url(1)], onlyGiven: true }), false).lines.find((line) =>
-        line.startsWith('Verifier'),
-      )
+      const survey = await surveyOnce({ urls: [url(0), url(1)], onlyGiven: true })
+      return /^Verifier.*/m.exec(viewNetwork(survey, { json: false, onlyGiven: true }).lines.join('\n'))?.[0]
     }
     expect(await said(undefined, undefined)).toBeUndefined()
     expect(await said('libsodium', 'libsodium')).toBe('Verifier of signatures: libsodium.')
@@ -365,7 +364,8 @@ To do: Start all its nodes. A new cluster has no master until its founder runs.
 CLUSTER  NODE         SITE  ROLE     EPOCH  HEIGHT  SYNC SET  HEALTH
 c1       c1-n2        x     standby  1      7       c1-n2     stalled
 -        127.0.0.1:1  -     silent   -      -       -         no answer
-c1-n2: its disk is slow
+
+c1-n2  stalled: its disk is slow
 `)
   })
 

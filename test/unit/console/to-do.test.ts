@@ -10,7 +10,7 @@ import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
-import { viewNodes } from '../../../node-runtime/src/operator/status/view.ts'
+import { headLines } from '../../../node-runtime/src/operator/status/view.ts'
 import { overviewOf, POLICY } from './overviews.ts'
 
 const alerts = (...codes: string[]) => ({ health: codes.map((code) => ({ code, why: 'why' })) })
@@ -81,7 +81,7 @@ test('[DG2] after a takeover, status names the protection that is missing, befor
   const takeover = { from: 'c1-n2', cause: 'refused', msAgo: 900, withinMs: 69 }
   const lost = { role: 'ordinary', up: false, silence: 'refused' }
   const overview = overviewOf({ 'c1-n1': { takeover }, 'c1-n2': lost })
-  expect(viewNodes({ asked: [], nodes: [], overview }, false).lines.slice(0, 3)).toEqual([
+  expect(headLines(diagnose(overview), []).slice(0, 3)).toEqual([
     'c1-n1 took over from c1-n2 900 ms ago, within 69 ms: its process had ended.',
     'c1 cannot fail over now.',
     'c1-n2 is down.',

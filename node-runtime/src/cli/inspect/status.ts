@@ -2,7 +2,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { noAnswerFrom } from '../../operator/status/ask-node.ts'
 import { startOf } from '../../operator/status/start.ts'
 import { loadSilentHost, Surveyor, surveyOnce } from '../../operator/status/survey.ts'
-import { type View, viewForeign, viewNetwork, viewNodes } from '../../operator/status/view.ts'
+import { type View, viewForeign, viewNetwork } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import type { Options } from './commands.ts'
@@ -24,17 +24,18 @@ export async function status({ url, json = false, watch = false, check = false }
     const foreign = [...survey.foreign].map(async ([network, urls]) =>
       viewForeign(network, await surveyOnce({ ...start, onlyGiven, network, urls }), json),
     )
-    return [onlyGiven ? viewNodes(survey, json) : viewNetwork(survey, start.named, json), ...(await Promise.all(foreign))]
+    return { survey, views: [viewNetwork(survey, { json, onlyGiven }), ...(await Promise.all(foreign))] }
   }
-  if (watch) return follow(look, json)
-  const views = await look().finally(() => surveyor.close())
+  if (watch) return follow(async () => textOf((await look()).views), json)
+  const { survey, views } = await look().finally(() => surveyor.close())
   print(textOf(views))
   if (check && views.some(({ diagnosis }) => diagnosis.chain === 'stands')) {
     process.exitCode = EXIT_STATUS.peer
     return
   }
   const moves = views.every(({ diagnosis }) => diagnosis.chain === 'moves')
-  const silent = views.flatMap((view) => view.silent)
+  const mustAnswer = start.named || survey.nodes.every(({ answer }) => answer === null)
+  const silent = survey.asked.filter(({ answer }) => mustAnswer && answer === null)
   const absent = [...new Set(views.flatMap((view) => view.absent))]
   if (silent.length > 0 && !(check && moves)) {
     const isGuessed = !start.named && start.own.length === 0
@@ -56,13 +57,13 @@ function textOf(views: readonly View[]): string {
 }
 
 /** Runs until it is interrupted. A node that is silent now may answer the next time. */
-async function follow(look: () => Promise<readonly View[]>, json: boolean): Promise<never> {
+async function follow(look: () => Promise<string>, json: boolean): Promise<never> {
   endWithOutput()
   // PKG9: an upgrade may replace that code before a node falls silent.
   await loadSilentHost()
   const [before, after] = json ? ['', ''] : process.stdout.isTTY ? [CLEAR_SCREEN, ''] : ['', '\n']
   for (;;) {
-    const text = textOf(await look())
+    const text = await look()
     process.stdout.write(before)
     print(`${text}${after}`)
     await new Promise((resolve) => setTimeout(resolve, REFRESH_MS))

@@ -1,17 +1,19 @@
 /** What the nodes that answer say about their links: whom they do not reach, and how far the sites are apart. */
-import { betweenSites } from '@baton/shared/insight/overview'
+import { betweenSites, type Overview } from '@baton/shared/insight/overview'
 import type { NodeStatus } from '../../api/node-service.ts'
+import { statusesOf } from './ask-node.ts'
 import type { Surveyed } from './survey.ts'
 
 const NO_CAUSE = 'check the network between them, and the peer ports'
 
-/** RL7: the nodes that have shown to one that answers that they run, although there is no link. */
-export function runningUnlinked(nodes: readonly Surveyed[]): readonly string[] {
-  const unreached = nodes.flatMap(({ answer }) => answer?.status.peers?.unreached ?? [])
-  return unreached.filter(({ runs }) => runs === true).map(({ node }) => node)
+/** The nodes that run without a link: they have shown that to a node that answers (RL7), or the control plane hears them beyond a cut. */
+export function runningUnheard(nodes: readonly Surveyed[], split: Overview['split']): readonly string[] {
+  const unreached = statusesOf(nodes).flatMap(({ peers }) => peers?.unreached ?? [])
+  const shown = unreached.filter(({ runs }) => runs === true).map(({ node }) => node)
+  return split && split.state !== 'side-lost' ? [...shown, ...split.running] : shown
 }
 
-/** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. @param running by the word of the control plane */
+/** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. */
 export function unreachedLines(nodes: readonly Surveyed[], running: readonly string[]): readonly string[] {
   // LM7: such a node opens no link, so the network is not at fault.
   const stopped = nodes.flatMap(({ node, answer }) =>
@@ -24,9 +26,8 @@ export function unreachedLines(nodes: readonly Surveyed[], running: readonly str
       : [{ node, unreached: new Map(unreached.map((one) => [one.node as string, one.why])) }]
   })
   const isUnreached = ({ node }: Surveyed) => telling.some(({ unreached }) => unreached.has(node))
-  const alive = [...running, ...runningUnlinked(nodes)]
   const lost = nodes.filter(
-    (one) => one.answer === null && one.linked === null && isUnreached(one) && !alive.includes(one.node),
+    (one) => one.answer === null && one.linked === null && isUnreached(one) && !running.includes(one.node),
   )
   const groups = new Map<string, string[]>()
   for (const { node, unreached } of telling) {

@@ -9,36 +9,30 @@ import {
   withResults,
 } from '@baton/shared/insight/overview'
 import { mergeOverviews } from '../console/local/merge.ts'
-import { runningUnlinked } from './link-lines.ts'
+import { statusesOf } from './ask-node.ts'
+import { runningUnheard } from './link-lines.ts'
 import { membersIn } from './members-line.ts'
 import { chainOf, splitIn } from './network-lines.ts'
 import { problemsOf } from './render.ts'
 import type { Surveyed } from './survey.ts'
 
 export function overviewOfSurvey(nodes: readonly Surveyed[], central: Overview | null = null): Overview {
-  const answers = nodes.flatMap(({ answer }) => answer ?? [])
-  const statuses = answers.map(({ status }) => status)
+  const statuses = statusesOf(nodes)
   // The nodes only repeat what the control plane has said earlier.
   const split = central === null ? splitIn(nodes) : null
-  const seen = answers.flatMap(({ overview }) => (overview === null ? [] : { ...overview, split }))
+  const seen = nodes.flatMap(({ answer }) => (answer?.overview ? { ...answer.overview, split } : []))
   const merged = central === null && seen.length === 0 ? null : mergeOverviews([central ?? [], seen].flat())
-  const running = [...runningUnlinked(nodes), ...(split === null || split.state === 'side-lost' ? [] : split.running)]
+  const running = runningUnheard(nodes, split)
   const known = (merged?.clusters ?? []).map((facts) => withUnregistered(facts, nodes))
   const others = [...Map.groupBy(central === null ? nodes : [], ({ cluster }) => cluster)]
     .filter(([name]) => !known.some(({ cluster }) => cluster === name))
     .map(([name, own]) => bareCluster(name, own, membersIn(statuses)?.observers ?? []))
   const surveyed = (facts: NodeFacts): NodeFacts => {
-    const {
-      answer = null,
-      linked = null,
-      site = null,
-      silence,
-      blockers,
-    } = nodes.find(({ node }) => node === facts.node) ?? {}
+    const { answer, linked, site = null, silence, blockers } = nodes.find(({ node }) => node === facts.node) ?? {}
     return {
       ...facts,
       site: facts.site ?? (site as SiteId | null),
-      up: facts.up || answer !== null || linked !== null || running.includes(facts.node),
+      up: facts.up || Boolean(answer ?? linked) || running.includes(facts.node),
       height: facts.height ?? answer?.status.height ?? null,
       silence,
       blockers,
@@ -77,7 +71,7 @@ function withUnregistered(facts: ClusterFacts, surveyed: readonly Surveyed[]): C
 
 /** For nodes without an overview: only who is master, and who runs. Of a cluster that is seen from outside, no policy is read. */
 function bareCluster(name: string, own: readonly Surveyed[], observers: readonly string[]): ClusterFacts {
-  const statuses = own.flatMap(({ answer }) => answer?.status ?? []).sort((a, b) => b.epoch - a.epoch)
+  const statuses = statusesOf(own).toSorted((a, b) => b.epoch - a.epoch)
   const newest = statuses.find(({ role, epoch }) => role === 'master' && epoch === statuses[0]!.epoch) ?? statuses[0]
   const named = newest?.role === 'master' ? newest.node : newest?.master?.node
   const master = (named ?? own.find(({ linked }) => linked?.token)?.node) as NodeId | undefined

@@ -2,21 +2,19 @@
 
 import { span } from '@baton/shared/core/mastership/registry/operators/explain'
 import { errorLines } from '@baton/shared/core/mastership/registry/operators/explain-errors'
-import { codesWith, hasTrait } from '@baton/shared/insight/alerts'
+import { codesWith } from '@baton/shared/insight/alerts'
 import { diagnosisLines, problemLine, remedyLines, summaryOf } from '@baton/shared/insight/describe-diagnosis'
-import type { Diagnosis } from '@baton/shared/insight/diagnosis'
-import { diagnose } from '@baton/shared/insight/diagnosis'
+import { type Diagnosis, diagnose } from '@baton/shared/insight/diagnosis'
 import { takeoverTexts } from '@baton/shared/insight/diagnosis-sentences'
 import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import type { Problem } from '@baton/shared/insight/find-problems'
-import type { Overview } from '@baton/shared/insight/overview'
 import { lastResorts } from '@baton/shared/insight/to-do'
 import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
-import { statusesOf, type Told } from './ask-node.ts'
+import { statusesOf } from './ask-node.ts'
 import { diskLines } from './disk-line.ts'
 import { historyLines } from './history-lines.ts'
-import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
+import { relayLines, roundTripLines, runningUnheard, unreachedLines } from './link-lines.ts'
 import { membersLines } from './members-line.ts'
 import {
   absentOf,
@@ -30,103 +28,74 @@ import {
   votingsIn,
 } from './network-lines.ts'
 import { networkTable, nodeTable, problemLines } from './render.ts'
-import type { Survey } from './survey.ts'
+import type { Survey, Surveyed } from './survey.ts'
 
-type Shown = Omit<Survey, 'own' | 'foreign'> & Partial<Pick<Survey, 'own'>>
+export interface ViewOptions {
+  readonly json: boolean
+  /** The table has the asked addresses, in place of the nodes of the network. */
+  readonly onlyGiven: boolean
+}
 
 export interface View {
   readonly lines: readonly string[]
-  /** Nodes whose silence is an error. */
-  readonly silent: readonly Told[]
   /** The clusters of the asked nodes that do not vote in the chain of their engine, or may not. */
   readonly absent: readonly string[]
   readonly diagnosis: Diagnosis
 }
 
-function judge({ asked, own = [], overview }: Shown, isSilenceAnError: boolean): Omit<View, 'lines'> {
-  return {
-    silent: isSilenceAnError ? asked.filter(({ answer }) => answer === null) : [],
-    absent: absentOf(votingsIn(overview), [...own, ...statusesOf(asked)]),
-    diagnosis: diagnose(overview),
-  }
+function judge({ asked, own, overview }: Survey): Omit<View, 'lines'> {
+  return { absent: absentOf(votingsIn(overview), [...own, ...statusesOf(asked)]), diagnosis: diagnose(overview) }
+}
+
+export function viewNetwork(survey: Survey, { json, onlyGiven }: ViewOptions): View {
+  const found = judge(survey)
+  if (!json) return { ...found, lines: [networkText(survey, found.diagnosis, onlyGiven)] }
+  // One object for each node that was asked. The first one also has the whole network.
+  const whole = onlyGiven ? {} : { network: networkJson(survey, found.diagnosis) }
+  return { ...found, lines: survey.asked.map((told, at) => JSON.stringify({ ...toJson(told), ...(at === 0 && whole) })) }
 }
 
 /** A host can have nodes of several networks. The table shows one, and each other one gets its diagnosis. */
-export function viewForeign(network: string, survey: Shown, json: boolean): View {
-  const { asked, nodes, own = [] } = survey
-  const found = judge(survey, false)
+export function viewForeign(network: string, survey: Survey, json: boolean): View {
+  const { asked, nodes, own } = survey
+  const found = judge(survey)
   const names = new Set([...statusesOf(asked), ...own].map(({ node }) => node))
   const url = nodes.find(({ answer }) => answer !== null)?.url
   const line = `Another network, ${network}, has ${[...names].join(', ')}.${url ? ` To see that one: baton status --url ${url}` : ''}`
-  return { lines: json ? [] : ['', line, ...headLines(found.diagnosis, statusesOf(nodes))], ...found }
+  return { ...found, lines: json ? [] : ['', line, ...headLines(found.diagnosis, statusesOf(nodes))] }
 }
 
-/** The named nodes only. */
-export function viewNodes(survey: Shown, json: boolean): View {
-  const { asked: told, nodes, overview } = survey
-  const statuses = statusesOf(nodes)
-  const found = judge(survey, true)
-  const { diagnosis } = found
-  if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), ...found }
-  const explained = told.flatMap(({ answer }) => {
-    const reasons = answer?.health.reasons.filter(({ code }) => hasTrait(code, 'quoted')) ?? []
-    return reasons.map(({ why }) => `${answer?.status.node}: ${why}`)
-  })
-  const lines = [
-    ...headLines(diagnosis, statuses),
-    '',
-    nodeTable(told, diagnosis),
-    ...explained,
-    ...countedLines(overview),
-    ...policyLines(statuses),
-    ...ownChainLines(diagnosis, statuses),
-    ...diskLines(statuses),
-    ...verifierLines(statuses),
-  ]
-  return { lines, ...found }
-}
-
-/** @param isNamed the operator has named the addresses */
-export function viewNetwork(survey: Shown, isNamed: boolean, json: boolean): View {
-  const { asked, nodes, overview } = survey
+function networkText({ asked, nodes, overview }: Survey, diagnosis: Diagnosis, onlyGiven: boolean): string {
   const statuses = statusesOf(nodes)
   const members = membersLines(statusesOf([...nodes, ...asked]))
-  const found = judge(survey, isNamed || statuses.length === 0)
-  const { diagnosis } = found
-  if (json) return { lines: networkJson(survey, diagnosis), ...found }
   if (statuses.length === 0) {
-    const head = nodes.length === 0 ? [] : [...diagnosisLines(diagnosis), '']
-    return { lines: [...head, nodeTable(asked, diagnosis), ...members], ...found }
+    const head = nodes.length === 0 && !onlyGiven ? [] : [...diagnosisLines(diagnosis), '']
+    return [...head, nodeTable(asked, diagnosis), ...members].join('\n')
   }
-  const { split = null } = overview
   const saidAbove = [
     ...codesWith('of-voting'),
     ...(diagnosis.chain === 'stands' ? ['no-quorum', 'chain-stands'] : []),
-    ...(split === null ? [] : ['split', 'cut-off', 'side-lost']),
+    ...(overview.split ? ['split', 'cut-off', 'side-lost'] : []),
   ]
-  const beyond = split === null || split.state === 'side-lost' ? [] : split.running
-  const running = [...beyond, ...runningUnlinked(nodes)]
+  const running = runningUnheard(nodes, overview.split)
   const parts = [
     [...headLines(diagnosis, statuses), ...members],
-    [networkTable(nodes, running, diagnosis)],
+    [onlyGiven ? nodeTable(asked, diagnosis) : networkTable(nodes, running, diagnosis)],
     furtherLines(diagnosis),
-    countedLines(overview),
-    [...unreachedLines(nodes, beyond), ...problemLines(nodes, saidAbove, running)],
+    overview.clusters.flatMap((facts) => errorLines(facts, overview.at)).map(plain),
+    [...(onlyGiven ? [] : unreachedLines(nodes, running)), ...problemLines(nodes, saidAbove, running)],
     policyLines(statuses),
     [
       ...controlPlaneLines(overview),
-      ...ownChainLines(diagnosis, statuses),
+      // SG10: beside a validator, these votes and blocks would be taken for its own.
+      ...(diagnosis.validator === undefined ? [...voteShareLines(statuses), ...historyLines(statuses)] : []),
       ...relayLines(statuses),
       ...roundTripLines(statuses),
       ...diskLines(statuses),
       ...verifierLines(statuses),
     ],
-  ].filter((part) => part.length > 0)
-  return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }
-}
-
-function countedLines({ clusters, at }: Overview): readonly string[] {
-  return clusters.flatMap((facts) => errorLines(facts, at)).map(plain)
+  ]
+  return parts.flatMap((part) => part.join('\n') || []).join('\n\n')
 }
 
 /** The line about the votes of an engine says the same as its problem, with figures. */
@@ -134,7 +103,7 @@ function isOfEngine({ code }: Problem): boolean {
   return code.startsWith('engine-')
 }
 
-function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
+export function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
   const ofChain = diagnosis.validator === undefined ? [chainLine(diagnosis, chainOf(statuses), Date.now())] : []
   const effect = [...votingLines(votingsIn(diagnosis.overview)), ...ofChain]
   const [cause] = diagnosis.problems
@@ -149,11 +118,6 @@ function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[]): reado
   return diagnosis.validator === undefined
     ? [...switches, ...diagnosisLines(diagnosis, effect)]
     : [...effect, ...switches, ...diagnosisLines(diagnosis, [])]
-}
-
-/** SG10: beside a validator, these votes and blocks would be taken for its own. */
-function ownChainLines({ validator }: Diagnosis, statuses: readonly NodeStatus[]): readonly string[] {
-  return validator === undefined ? [...voteShareLines(statuses), ...historyLines(statuses)] : []
 }
 
 /** Names the nodes only if they differ. Older versions do not say. */
@@ -180,25 +144,20 @@ function furtherLines({ problems }: Diagnosis): readonly string[] {
     ])
 }
 
-/** One object for each node that was asked. The first one also has the whole network. */
-function networkJson({ asked, nodes }: Shown, diagnosis: Diagnosis): readonly string[] {
-  const voting = votingsIn(diagnosis.overview)
-  const network = {
+function networkJson({ nodes, overview }: Survey, diagnosis: Diagnosis): object {
+  const voting = votingsIn(overview)
+  return {
     ...(Object.keys(voting).length === 0 ? {} : { voting }),
     diagnosis: summaryOf(diagnosis),
     chain: chainOf(statusesOf(nodes)),
-    split: diagnosis.overview.split ? splitIn(nodes) : null,
-    nodes: nodes.map(({ cluster, node, site, url, answer, why, linked }) => ({
-      cluster,
-      node,
-      site,
-      url,
-      ...(answer === null ? { error: why, linked } : { status: answer.status, health: answer.health }),
-    })),
+    split: overview.split ? splitIn(nodes) : null,
+    nodes: nodes.map((one) => {
+      const { cluster, node, site, answer, linked } = one
+      return { cluster, node, site, ...toJson(one), ...(answer === null && { linked }) }
+    }),
   }
-  return asked.map((told, index) => JSON.stringify({ ...toJson(told), ...(index === 0 ? { network } : {}) }))
 }
 
-function toJson({ url, answer, why }: Told): object {
+function toJson({ url, answer, why }: Pick<Surveyed, 'url' | 'answer' | 'why'>): object {
   return answer === null ? { url, error: why } : { url, status: answer.status, health: answer.health }
 }
