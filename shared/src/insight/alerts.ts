@@ -55,23 +55,21 @@ export type AlertTrait =
   /** A key may be in use twice. It always pages, and only a lost vote comes before it in the diagnosis. */
   | 'of-safety'
 
+// The usual kinds of alerts.
+const FAULT = { health: 'unhealthy', notify: 'page', blocksHome: true } as const
+const FAULT_OF_MASTER = { health: 'unhealthy-master', notify: 'page', blocksHome: true } as const
+const URGENT = { health: 'warning', notify: 'page', blocksHome: true } as const
+const WARNING = { health: 'warning', notify: 'warn', blocksHome: false } as const
+const EVENT = { health: null, notify: 'webhook', blocksHome: false } as const
+
 function stuck(effect: string, ...traits: readonly AlertTrait[]) {
-  return {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
-    rule: 'BatonWorkStuck',
-    traits: ['starts-at-zero', ...traits],
-    effect,
-  } as const
+  return { ...WARNING, rule: 'BatonWorkStuck', traits: ['starts-at-zero', ...traits], effect } as const
 }
 
 const TABLE = {
   // The engine beside a node.
   'not-voting': {
-    health: 'unhealthy-master',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT_OF_MASTER,
     rule: 'BatonValidatorNotVoting',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['fix-engine'],
@@ -80,9 +78,7 @@ const TABLE = {
     remedy: "`baton explain` shows the master and each engine. Check the peers of the master's engine.",
   },
   'out-of-set': {
-    health: 'unhealthy-master',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT_OF_MASTER,
     rule: 'BatonValidatorOutOfSet',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['decide'],
@@ -90,9 +86,7 @@ const TABLE = {
     remedy: 'Fix the cause, then unjail the validator. Otherwise check its stake and `engine.key`.',
   },
   'engine-stalled': {
-    health: 'unhealthy-master',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT_OF_MASTER,
     rule: 'BatonValidatorNotVoting',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['fix-engine'],
@@ -100,9 +94,7 @@ const TABLE = {
     remedy: 'Compare the height with that of another validator; check the sentries.',
   },
   'votes-unknown': {
-    health: 'unhealthy-master',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT_OF_MASTER,
     rule: 'BatonValidatorUnknown',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['fix-engine'],
@@ -110,9 +102,7 @@ const TABLE = {
     remedy: 'Check the master, and the RPC of each engine.',
   },
   'engine-missing': {
-    health: 'unhealthy-master',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT_OF_MASTER,
     traits: ['of-engine'],
     fix: ['fix-setting'],
     setting: '[engine]',
@@ -120,9 +110,7 @@ const TABLE = {
     remedy: '[Give it the engine](start/engines.md#a-node-without-the-engine).',
   },
   'engine-behind': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-engine'],
     fix: ['fix-engine'],
     meaning:
@@ -130,9 +118,7 @@ const TABLE = {
     remedy: 'The message says why; see also the log of the engine.',
   },
   'signs-nothing': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-engine'],
     fix: ['decide'],
     meaning:
@@ -141,9 +127,7 @@ const TABLE = {
       'The message says why, and names the command: [refused requests](validator/sign-state.md#refused-requests).',
   },
   'missed-blocks': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     rule: 'BatonValidatorMissesBlocks',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: [],
@@ -153,18 +137,14 @@ const TABLE = {
 
   // The network and the mastership.
   'former-member': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['decide'],
     meaning:
       'The member of this node has left the network, or was ejected. The node gets no blocks, and serves the chain as it was.',
     remedy: 'Stop the node when its copy is not needed any more.',
   },
   split: {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
     fix: ['fix-network'],
@@ -172,18 +152,14 @@ const TABLE = {
     remedy: 'Fix the connection.',
   },
   'side-lost': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The nodes that ran the chain are silent, and the others cannot continue by themselves.',
     remedy: '`baton status` names them, and [the ways out](operate/splits.md#if-the-chosen-side-is-lost).',
   },
   'cut-off': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
     fix: ['fix-network'],
@@ -192,9 +168,7 @@ const TABLE = {
     remedy: 'Fix the connection.',
   },
   'chain-stands': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     traits: ['own-problem', 'of-ledger'],
     fix: ['wait', 'decide'],
     meaning:
@@ -202,9 +176,7 @@ const TABLE = {
     remedy: '[Start here](operate/operating.md#something-is-wrong-start-here).',
   },
   'no-quorum': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     traits: ['sign-of-cut', 'of-ledger'],
     fix: ['wait', 'fix-network'],
     meaning:
@@ -212,34 +184,26 @@ const TABLE = {
     remedy: '`baton status` names the nodes and sites without a link.',
   },
   'no-majority': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['wait', 'fix-network'],
     meaning: 'A majority of the arbiter nodes is unreachable. A failover, and the removal of a lost standby, wait.',
     remedy: 'Start the other arbiter nodes; check the links to them.',
   },
   'no-master': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['wait', 'decide'],
     meaning: 'The node knows no master of its cluster yet.',
     remedy: '`baton explain`. Start the other nodes.',
   },
   revoked: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['decide'],
     meaning: 'The owner has revoked the key of this node. The node gets no links, and cannot become master.',
     remedy: 'If that was a mistake, [give the node a new key](network/keys.md#replace-the-key-of-a-node).',
   },
   'authority-down': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['fix-network', 'fix-setting'],
     setting: 'authority.url',
     meaning:
@@ -248,26 +212,20 @@ const TABLE = {
       'Check the outbound HTTPS connection of the host, and `/healthz` of the control plane. If the message names a limit of Cloudflare, [change the plan](network/deployment.md#what-the-control-plane-costs).',
   },
   resync: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['wait', 'decide'],
     meaning: "The node's log is incomplete. The node copies the log again, and cannot be elected meanwhile.",
     remedy: 'Wait.',
   },
   restarted: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-wait'],
     fix: ['wait', 'decide'],
     meaning: "A restarted follower does not know the highest epoch yet, or is a standby without its master's log.",
     remedy: 'Start the nodes that the message names: [restarts](operate/restarts.md#what-a-restarted-node-waits-for).',
   },
   returning: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-wait'],
     fix: ['wait', 'decide'],
     meaning: 'A restarted master waits for other nodes, and does not vote yet.',
@@ -284,18 +242,14 @@ const TABLE = {
     remedy: 'Bring the arbiter back. Stop no node meanwhile.',
   },
   recovering: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['wait', 'decide'],
     meaning: 'The master may lack votes of its predecessor, and does not vote yet.',
     remedy: 'Wait, or start the nodes that the message names, which ends the recovery early.',
   },
   stalled: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-wait', 'sign-of-cut'],
     fix: ['wait', 'fix-host'],
     meaning: "A node that the master needs does not acknowledge the entries of the master's log.",
@@ -303,18 +257,14 @@ const TABLE = {
       'Check process, disk and link of the node that the message names. With `durability = "required"`, the cluster does not vote until a standby acknowledges.',
   },
   'not-following': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['sign-of-cut'],
     fix: ['wait', 'fix-network'],
     meaning: "The node does not receive its master's log, or does not hear its master.",
     remedy: 'Check the link to the master, port 7100.',
   },
   'token-conflict': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-safety'],
     fix: ['decide'],
     meaning:
@@ -323,18 +273,14 @@ const TABLE = {
       "Stop the node; the others take over. The authority's key may be [stolen](reference/security.md#what-a-stolen-control-plane-can-do).",
   },
   quarantined: {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The node is barred.',
     remedy: '[Barred nodes](operate/operating.md#barred-nodes).',
   },
   'order-waits': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['decide'],
     meaning:
@@ -343,17 +289,14 @@ const TABLE = {
       '`baton explain c1` says why. Start the standby (`systemctl start baton` on its host), end a pause (`baton resume c1`), or end the wait of a standby that has failed as master (`baton clear c1-n2`).',
   },
   'no-standby': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['wait', 'decide'],
     meaning: 'The master is alone in its sync set, or its standby has wrong results.',
     remedy: 'Start its standby; check the link between them. Rebuild a standby with wrong results.',
   },
   'failover-at-risk': {
-    health: 'warning',
-    notify: 'page',
+    ...URGENT,
     blocksHome: false,
     fix: ['decide'],
     meaning:
@@ -362,9 +305,7 @@ const TABLE = {
       'Fix what the message names, and do not restart this node before. `baton control-plane check` repeats the probe.',
   },
   'cluster-frozen': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The registry grants nothing.',
@@ -380,26 +321,20 @@ const TABLE = {
     remedy: '`baton resume`, if the pause was forgotten.',
   },
   'certificate-expires': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['decide'],
     meaning: 'The certificate ends within 30 days, or is signed by an owner key that was replaced.',
     remedy: '[Renew it](network/keys.md#renew-a-certificate).',
   },
   'revoked-master': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-safety'],
     fix: ['decide'],
     meaning: "The master's key is revoked. Its votes count until another node has taken over.",
     remedy: 'Make sure that another node can: `baton explain`.',
   },
   'block-damaged': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     rule: 'BatonBlockDamaged',
     fix: ['wait', 'fix-host'],
     meaning:
@@ -407,8 +342,7 @@ const TABLE = {
     remedy: 'Check the disk.',
   },
   'last-copy': {
-    health: 'warning',
-    notify: 'page',
+    ...URGENT,
     blocksHome: false,
     traits: ['starts-at-zero', 'of-ledger'],
     fix: ['decide'],
@@ -417,8 +351,7 @@ const TABLE = {
     remedy: 'Let one node of the cluster archive them or keep all. If they may go, set `history.lastCopy = "drop"`.',
   },
   'backup-old': {
-    health: 'warning',
-    notify: 'page',
+    ...URGENT,
     blocksHome: false,
     traits: ['starts-at-zero'],
     fix: ['back-up', 'decide'],
@@ -428,9 +361,7 @@ const TABLE = {
       'Run the backup job, and read why it has failed. If the blocks after each backup are dropped, let a node archive them. To end the watch, remove `backup.maxAge`, and delete `data/last-backup.json`.',
   },
   'archive-gap': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     traits: ['starts-at-zero', 'of-ledger'],
     fix: ['decide'],
     meaning:
@@ -543,8 +474,7 @@ const TABLE = {
       'The message says why. [Upgrade](upgrade/older-versions.md#while-older-programs-run) a control plane that runs an older program.',
   },
   'history-differs': {
-    health: 'warning',
-    notify: 'page',
+    ...URGENT,
     blocksHome: false,
     fix: ['decide'],
     meaning:
@@ -583,18 +513,14 @@ const TABLE = {
 
   // The host, and what the members have agreed on.
   'disk-stopped': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-disk'],
     fix: ['free-space'],
     meaning: 'The disk is full. The node neither votes nor stores blocks, and only answers reads.',
     remedy: '[Make room](storage/disk.md#make-room). The node then goes on by itself.',
   },
   'disk-full': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     traits: ['holds-up'],
     fix: ['free-space'],
     explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck'],
@@ -602,18 +528,14 @@ const TABLE = {
     remedy: '[Make room](storage/disk.md#make-room).',
   },
   'disk-fills': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     fix: ['free-space'],
     meaning:
       'The disk [will be full](storage/disk.md#the-forecast) within seven days, or a tenth of it is left, or 16 GB of a large one.',
     remedy: '[Make room](storage/disk.md#make-room).',
   },
   'memory-short': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     traits: ['starts-at-zero'],
     fix: ['fix-host'],
     meaning:
@@ -621,17 +543,14 @@ const TABLE = {
     remedy: 'Give it more memory. If it has an application of your own, check what that keeps.',
   },
   'clock-off': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     fix: ['fix-host'],
     meaning:
       "The host's clock differs from the control plane's by more than a minute. From five minutes on, the node's certificate is not renewed.",
     remedy: 'Set the clock, and let a time service keep it right.',
   },
   'date-wrong': {
-    health: 'warning',
-    notify: 'page',
+    ...URGENT,
     blocksHome: false,
     traits: ['of-ledger'],
     fix: ['decide'],
@@ -641,9 +560,7 @@ const TABLE = {
       'If the clock is right, see [a chain with a wrong date](upgrade/ledger-rules.md#a-chain-with-a-wrong-date).',
   },
   'slow-node': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     traits: ['starts-at-zero'],
     fix: ['fix-host'],
     meaning:
@@ -652,9 +569,7 @@ const TABLE = {
       'Check the disk, the load or the line of that host. Until then, faster nodes are master and standby, if there are enough.',
   },
   'timing-tight': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     rule: 'BatonTimingTight',
     traits: ['starts-at-zero'],
     fix: ['decide'],
@@ -664,9 +579,7 @@ const TABLE = {
       'Check whether the line or a host is overloaded. Otherwise [change the policy](network/policies.md#change-the-policy-of-your-cluster) to that preset: `baton policy change --preset NAME`.',
   },
   'program-old': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     traits: ['holds-up'],
     fix: ['upgrade'],
     meaning:
@@ -674,9 +587,7 @@ const TABLE = {
     remedy: 'Install the newest Baton on this host before that height: [upgrades](upgrade/upgrades.md).',
   },
   'application-missing': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     traits: ['holds-up'],
     fix: ['decide'],
     meaning:
@@ -685,8 +596,7 @@ const TABLE = {
       '[Install the module](ledger/applications.md#change-the-module): `baton application install FILE --config baton.toml`.',
   },
   'owner-key-claimed': {
-    health: 'warning',
-    notify: 'page',
+    ...URGENT,
     blocksHome: false,
     traits: ['of-safety'],
     fix: ['decide'],
@@ -697,17 +607,13 @@ const TABLE = {
 
   // Raised at once, by an event.
   'recovery-stuck': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['decide'],
     meaning: 'The recovery cannot end, and the chain has stalled.',
     remedy: '[Master and standby are both lost](operate/restarts.md#master-and-standby-are-both-lost).',
   },
   'recovery-fallback': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     rule: 'BatonRecoveryFallback',
     traits: ['starts-at-zero', 'of-ledger'],
     fix: [],
@@ -716,9 +622,7 @@ const TABLE = {
     remedy: '[Check the disks](operate/restarts.md#a-fallback).',
   },
   'differs-from-network': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['rebuild', 'decide'],
     meaning:
       'The node computed another result than the network, or has blocks that the network has [given up](operate/restarts.md#give-up-blocks).',
@@ -726,9 +630,7 @@ const TABLE = {
       'Correct its program if that is the cause, then [rebuild it](network/nodes.md#rebuild-a-node), unless it is repairing itself. A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },
   'module-ended-node': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     traits: ['starts-at-zero'],
     fix: [],
     meaning:
@@ -736,9 +638,7 @@ const TABLE = {
     remedy: 'Correct the module. The refusal ends after an hour.',
   },
   'state-repaired': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     traits: ['starts-at-zero'],
     fix: [],
     meaning:
@@ -747,33 +647,25 @@ const TABLE = {
       'Check the memory and the program of that host. The message says whether the folder may be deleted, or may have [a last copy](storage/copies.md).',
   },
   'differs-from-master': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['wait', 'decide'],
     meaning: 'The node and its master have different results.',
     remedy: 'Compare their programs. If the other members agree with this node, it [takes over](operate/moves.md).',
   },
   'log-damaged': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['wait', 'fix-host'],
     meaning: 'The log on disk is damaged.',
     remedy: 'The node copies the log again. Check the disk.',
   },
   'old-disk': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     fix: ['wait', 'decide'],
     meaning: 'The disk of the node, or of its master, is an old copy.',
     remedy: 'If the message names the master, run `baton failover c1`. Otherwise the node gets its log back by itself.',
   },
   'identity-in-use': {
-    health: 'unhealthy',
-    notify: 'page',
-    blocksHome: true,
+    ...FAULT,
     traits: ['of-safety', 'starts-at-zero'],
     fix: ['decide'],
     meaning: 'Two processes run with the key of one node. The later process is refused.',
@@ -781,9 +673,7 @@ const TABLE = {
       'Stop the copy; the message says where it runs. If nobody made a copy, the key is stolen: [revoke it](network/keys.md#revoke). The alert ends ten minutes after the last attempt of the copy.',
   },
   'key-shares': {
-    health: 'warning',
-    notify: 'warn',
-    blocksHome: false,
+    ...WARNING,
     traits: ['starts-at-zero'],
     fix: ['decide'],
     meaning:
@@ -792,9 +682,7 @@ const TABLE = {
       'Start the named node, or add its share. If it lies, replace its host and [renew the shares](validator/shares.md#renew-the-shares).',
   },
   'signed-twice': {
-    health: 'warning',
-    notify: 'page',
-    blocksHome: true,
+    ...URGENT,
     traits: ['of-safety'],
     fix: ['decide'],
     meaning: 'A block of the CometBFT chain proves that this validator has signed twice.',
@@ -812,41 +700,31 @@ const TABLE = {
     remedy: '`baton explain` says what is missing.',
   },
   'switch-ordered': {
-    health: null,
-    notify: 'webhook',
-    blocksHome: false,
+    ...EVENT,
     fix: ['decide'],
     meaning: 'The master was ordered away, by an operator or because of its errors.',
     remedy: '`baton events` says why. Check that node.',
   },
   'switchover-dropped': {
-    health: null,
-    notify: 'webhook',
-    blocksHome: false,
+    ...EVENT,
     fix: ['decide'],
     meaning: 'A planned switchover was not possible.',
     remedy: '`baton explain`, then request it again.',
   },
   'side-chosen': {
-    health: null,
-    notify: 'webhook',
-    blocksHome: false,
+    ...EVENT,
     fix: ['fix-network'],
     meaning: 'The network is split, and the master moves to the side where the chain continues.',
     remedy: '[Fix the connection](operate/splits.md).',
   },
   'data-loss-allowed': {
-    health: null,
-    notify: 'webhook',
-    blocksHome: false,
+    ...EVENT,
     fix: [],
     meaning: 'An operator has allowed a node to take over without the lost log entries.',
     remedy: 'Nothing, if this was intended.',
   },
   'too-many-suspects': {
-    health: null,
-    notify: 'webhook',
-    blocksHome: false,
+    ...EVENT,
     fix: ['decide'],
     meaning: 'Masters of more than f clusters have errors, so no switch is ordered automatically.',
     remedy: 'Compare the programs and results of the members, then use `baton failover` where needed.',
