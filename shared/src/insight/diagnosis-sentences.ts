@@ -1,38 +1,14 @@
 /** The sentences of a diagnosis, from the texts of any language. */
-import type { Act, Step } from '../formats/remedy.ts'
+import type { Step } from '../formats/remedy.ts'
 import { alertRow } from './alerts.ts'
 import type { Diagnosis } from './diagnosis.ts'
+import type { DiagnosisTexts } from './diagnosis-texts.ts'
 import type { Problem } from './find-problems.ts'
-import type { Overview, Takeover } from './overview.ts'
-import type { NotedCode, ProblemCode } from './problems.ts'
+import type { Overview } from './overview.ts'
+import type { NotedCode } from './problems.ts'
 
 /** How long a switch is news. */
 const RECENT_MS = 600_000
-
-export interface DiagnosisTexts {
-  readonly problems: Readonly<Record<ProblemCode, (subject: string, isDown: boolean) => string>>
-  /** `on` is a list of nodes. It and `what` can be empty. */
-  readonly acts: Readonly<Record<Act, (on: string, what: string) => string>>
-  readonly wait: (seconds: number) => string
-  readonly runOn: (nodes: string) => string
-  readonly operate: (cluster: string) => string
-  readonly nothing: string
-  readonly otherwise: string
-  /** Before a further root cause, and in place of its steps if these must wait. */
-  readonly also: string
-  readonly later: string
-  /** `within` can be empty. One of `causes` ends the sentence. */
-  readonly takeover: (to: string, from: string, ago: string, within: string) => string
-  readonly causes: Readonly<Record<Takeover['cause'], string>>
-  /** What an operator must know beside the steps. */
-  readonly notes: Readonly<Record<NotedCode, string>>
-  /** `own`: beside the chain of an engine. */
-  readonly chain: Readonly<Record<'moves' | 'stands' | 'unknown', (own: boolean) => string>>
-  /** Takes the place of `chain` (SG10). */
-  readonly validator: Readonly<Record<NonNullable<Diagnosis['validator']>, string>>
-  readonly side: (sites: string) => string
-  readonly mayMoveElsewhere: string
-}
 
 export function problemText({ code, subject, isDown }: Problem, texts: DiagnosisTexts): string {
   return texts.problems[code](subject, isDown === true)

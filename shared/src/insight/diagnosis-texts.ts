@@ -1,6 +1,6 @@
 /** The English sentences of a diagnosis. The console has them in other languages too. */
-import type { DiagnosisTexts } from './diagnosis-sentences.ts'
-import { PROBLEM_CODES, PROBLEMS } from './problems.ts'
+import type { Act } from '../formats/remedy.ts'
+import { type NotedCode, PROBLEM_CODES, PROBLEMS, type ProblemCode } from './problems.ts'
 
 function column(name: 'sentence' | 'note') {
   return Object.fromEntries(
@@ -8,9 +8,8 @@ function column(name: 'sentence' | 'note') {
   )
 }
 
-export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
-  problems: column('sentence') as DiagnosisTexts['problems'],
-  acts: {
+/** `on` is a list of nodes. It and `what` can be empty. */
+const acts: Record<Act, (on: string, what: string) => string> = {
     start: (on) => `Start ${on || 'all its nodes. A new cluster has no master until its founder runs'}.`,
     stop: (on) => `Stop ${on}.`,
     restart: (on) => `Restart ${on}; kill the process if it does not stop.`,
@@ -34,16 +33,24 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
         ? 'Make sure that no earlier host or copy of these nodes still runs.'
         : `Go on only if these nodes are lost for good, and their hosts are switched off: ${on}.`,
     decide: (_, what) => `See ${what}.`,
-  },
-  wait: (seconds) => `Wait: Baton repairs this by itself within ${seconds} s.`,
-  runOn: (nodes) => `On ${nodes}, run:`,
-  operate: (cluster) => `With a token of ${cluster}, run:`,
+}
+
+export type DiagnosisTexts = typeof DIAGNOSIS_TEXTS
+
+export const DIAGNOSIS_TEXTS = {
+  problems: column('sentence') as Record<ProblemCode, (subject: string, isDown: boolean) => string>,
+  acts,
+  wait: (seconds: number) => `Wait: Baton repairs this by itself within ${seconds} s.`,
+  runOn: (nodes: string) => `On ${nodes}, run:`,
+  operate: (cluster: string) => `With a token of ${cluster}, run:`,
   nothing: 'Nothing now: this reports a past event.',
   otherwise: 'If that does not help:',
-  notes: column('note') as DiagnosisTexts['notes'],
+  notes: column('note') as Record<NotedCode, string>,
+  /** Before a further root cause, and in place of its steps if these must wait. */
   also: 'Also:',
   later: 'Ask again when the steps above are done.',
-  takeover: (to, from, ago, within) => `${to} took over from ${from} ${ago} ago${within && `, within ${within}`}`,
+  /** `within` can be empty. One of `causes` ends the sentence. */
+  takeover: (to: string, from: string, ago: string, within: string) => `${to} took over from ${from} ${ago} ago${within && `, within ${within}`}`,
   causes: {
     refused: ': its process had ended.',
     silence: ': it had fallen silent.',
@@ -53,17 +60,19 @@ export const DIAGNOSIS_TEXTS: DiagnosisTexts = {
     planned: ', as planned.',
     lost: ': it was lost with its standbys.',
   },
+  /** `own`: beside the chain of an engine. */
   chain: {
-    moves: (own) => `${own ? 'Baton’s own' : 'The'} chain moves.`,
-    stands: (own) => `${own ? 'Baton’s own' : 'The'} chain has stalled.`,
-    unknown: (own) => `It is unknown whether ${own ? 'Baton’s own' : 'the'} chain moves.`,
+    moves: (own: boolean) => `${own ? 'Baton’s own' : 'The'} chain moves.`,
+    stands: (own: boolean) => `${own ? 'Baton’s own' : 'The'} chain has stalled.`,
+    unknown: (own: boolean) => `It is unknown whether ${own ? 'Baton’s own' : 'the'} chain moves.`,
   },
+  /** Takes the place of `chain` (SG10). */
   validator: {
     votes: 'The validator votes.',
     absent: 'The validator does not vote.',
     unknown: 'It is unknown whether the validator votes.',
   },
-  side: (sites) => `The chain continues at ${sites}.`,
+  side: (sites: string) => `The chain continues at ${sites}.`,
   mayMoveElsewhere:
     'Perhaps only the nodes that answer are cut off, and the chain moves without them: check from another site too.',
 }
