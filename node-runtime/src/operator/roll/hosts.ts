@@ -10,11 +10,9 @@ import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import type { AuthorityClient } from '../../client/authority-client.ts'
-import { Endpoint } from '../../client/endpoint.ts'
-import { normalizeUrl } from '../../client/node-url.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
 import { isHost } from '../network/host-option.ts'
-import { askNode, type Told } from '../status/ask-node.ts'
+import { askNode, endpointOf, type Told } from '../status/ask-node.ts'
 import { problemsOf } from '../status/render.ts'
 import { askCanStop } from './ask-can-stop.ts'
 import type { Fleet, Seen } from './fleet.ts'
@@ -180,8 +178,7 @@ export class Hosts implements Fleet {
   }
 
   async #canStop(node: string, takesTurn: boolean) {
-    const options = { tls: this.#credentials.tls, token: this.#token, connections: 1, attemptMs: ANSWER_MS }
-    const endpoint = new Endpoint(this.#normal(this.#urls.get(node)!), options)
+    const endpoint = endpointOf(this.#urls.get(node)!, this.#token, this.#credentials.tls, ANSWER_MS)
     return askCanStop(endpoint, takesTurn).finally(() => endpoint.close())
   }
 
@@ -209,10 +206,6 @@ export class Hosts implements Fleet {
       if (this.#urls.get(named.node) === named.apiAddress) this.#urls.set(named.node, its)
     }
     this.#urls.set(node, url)
-  }
-
-  #normal(url: string): string {
-    return normalizeUrl(url, this.#credentials.tls === undefined ? 'http' : 'https')
   }
 
   /** A node tells only its uptime. It has started again if even the earliest start that fits is later than the latest one that fitted before. */

@@ -32,7 +32,7 @@ export interface Told {
   readonly answer: Answer | null
   /** Why there is no answer. */
   readonly why: string
-  /** Set if the node answers, but not to this client: TLS, token or name do not fit. */
+  /** Set if the node answers, but not to this client: TLS, token or name do not fit. Any member may have written it, so print it as advice only for a given address. */
   readonly remedy?: string | undefined
   /** Unset if something has answered, or its host was not tried. */
   readonly silence?: Silence | undefined
@@ -138,12 +138,6 @@ async function silenceAt(url: string, waitedMs: number): Promise<Silence | undef
   const seen = await probeAddress(`${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`, PROBE_MS)
   if (seen === 'open') return waitedMs > ANSWER_MS / 2 ? 'hangs' : undefined
   return seen === 'refused' ? 'refused' : 'unreachable'
-}
-
-/** Null if the host accepts or refuses a connection in time, which it does however busy its node is. @param address `host:port` */
-export async function silentHost(address: string, withinMs: number): Promise<string | null> {
-  const isSilent = (await probeAddress(address, withinMs)) === 'timeout'
-  return isSilent ? `the host of ${address} is out of reach` : null
 }
 
 /** The error for nodes that had to answer. It takes their cause only if all have the same one. */

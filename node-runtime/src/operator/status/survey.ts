@@ -12,26 +12,22 @@ import type { ClientTls } from '../../client/connections.ts'
 import type { Endpoint } from '../../client/endpoint.ts'
 import type { NamedNode } from '../../client/named-nodes.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
+import { probeAddress } from '../../daemon/links/transport/probe.ts'
 import { EXPLANATIONS } from '../../platform/program/explain-error.ts'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
-import { type Answer, askAt, endpointOf, silentHost, statusesOf, type Told } from './ask-node.ts'
+import { askAt, endpointOf, statusesOf, type Told } from './ask-node.ts'
 import { membersIn } from './members-line.ts'
 import type { OwnNode } from './own-node.ts'
 import { overviewOfSurvey } from './survey-overview.ts'
 
 /** A node of the network. */
-export interface Surveyed extends Pick<NodeFacts, 'silence' | 'blockers'> {
+export interface Surveyed extends Pick<Told, 'answer' | 'why' | 'remedy' | 'silence'>, Pick<NodeFacts, 'blockers'> {
   readonly cluster: string
   readonly node: string
   /** Null: no node in reach knows it. */
   readonly site: string | null
   /** Null: no node in reach knows its address. */
   readonly url: string | null
-  readonly answer: Answer | null
-  /** Why there is no answer. */
-  readonly why: string
-  /** Set if it answers, but not to this client. Any member may have written it, so do not print it as advice. */
-  readonly remedy?: string | undefined
   /** Set if there is no answer, but nodes that answer are linked with it: it runs, and its API is closed to this host. */
   readonly linked: Linked | null
 }
@@ -81,6 +77,8 @@ const UNLINKED_MS = { least: 500, factor: 2, most: 2_000 }
 const HEARSAY_MAX = 32
 const ROUNDS_MAX = 4
 
+type Named = Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>
+
 /** What a survey knows of a node before it has heard what the others say. */
 type Asked = Omit<Surveyed, 'site' | 'linked'>
 
@@ -100,7 +98,7 @@ export class Surveyor {
   /** `https://` or empty: nodes state their addresses without one. */
   #scheme = ''
   /** From earlier surveys too, so that a lost node does not vanish from the next one. */
-  readonly #named = new Map<string, Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>>()
+  readonly #named = new Map<string, Named>()
   readonly #lines = new Map<string, Line>()
   #turn = 0
   #network: string | undefined
@@ -159,7 +157,6 @@ export class Surveyor {
     const [listing, asked] = await Promise.all([central, Promise.all(urls.map((url) => this.#ask(url)))])
     const { least, factor, most } = UNLINKED_MS
     const unlinkedMs = Math.min(most, Math.max(least, factor * (performance.now() - began)))
-    const told: Told[] = []
     const answered = new Map<string, Asked>()
     const silent = new Map<string, Asked>()
     const masters = new Set<string | undefined>(listing?.clusters.map(({ master }) => master?.node))
@@ -184,7 +181,7 @@ export class Surveyor {
       answered.set(key, { cluster, node, url, answer, why: '' })
       return true
     }
-    told.push(...asked.filter(learn))
+    const told = asked.filter(learn)
     const tried = new Set<string>()
     for (let round = 0; round < ROUNDS_MAX && !onlyGiven; round++) {
       const next = [...this.#named]
@@ -195,7 +192,7 @@ export class Surveyor {
       const links = linkedIn(told.flatMap(({ nodes }) => nodes))
       const ask = async ([key, { cluster, node, apiAddress }]: (typeof next)[number]): Promise<void> => {
         tried.add(apiAddress!)
-        const probe = links.has(key) ? undefined : () => silentHost(apiAddress!, unlinkedMs)
+        const probe = links.has(key) ? undefined : { address: apiAddress!, withinMs: unlinkedMs }
         const one = await this.#ask(`${this.#scheme}${apiAddress}`, probe)
         if (learn(one)) told.push(one)
         const why = one.answer === null ? one.why : `another node answers at ${one.url}: ${one.answer.status.node}`
@@ -232,9 +229,9 @@ export class Surveyor {
 
   /**
    * An address that has timed out, such as one behind the firewall of another member, does not delay the next surveys: it is asked on the side until it
-   * answers. @param probe says why the host is not worth a request
+   * answers. @param probe to ask only a host that accepts or refuses a connection in time, which it does however busy its node is
    */
-  async #ask(url: string, probe?: () => Promise<string | null>): Promise<Told> {
+  async #ask(url: string, probe?: { readonly address: string; readonly withinMs: number }): Promise<Told> {
     // A node may get the token later, when a given one names it.
     const key = `${url} ${this.token.for(url) !== undefined}`
     const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#credentials.tls), turn: 0 }
@@ -242,11 +239,10 @@ export class Surveyor {
     this.#lines.set(key, line)
     const { last } = line
     const ask = async (): Promise<Told> => {
-      const why = last?.answer ? null : ((await probe?.()) ?? null)
-      line.last =
-        why === null
-          ? await askAt(url, line.endpoint, this.#options.onlyOverviews ? last : undefined)
-          : { url, answer: null, why, silence: 'unreachable', nodes: [] }
+      const isLost = probe && !last?.answer && (await probeAddress(probe.address, probe.withinMs)) === 'timeout'
+      line.last = isLost
+        ? { url, answer: null, why: `the host of ${probe.address} is out of reach`, silence: 'unreachable', nodes: [] }
+        : await askAt(url, line.endpoint, this.#options.onlyOverviews ? last : undefined)
       line.asking = undefined
       return line.last
     }
@@ -255,10 +251,7 @@ export class Surveyor {
   }
 
   /** False if it is left out. */
-  #learn(
-    { cluster, node, apiAddress }: Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>,
-    isFirstHand: boolean,
-  ): boolean {
+  #learn({ cluster, node, apiAddress }: Named, isFirstHand: boolean): boolean {
     const key = keyOf({ cluster, node })
     const known = this.#named.get(key)
     if (known !== undefined && (apiAddress === null || apiAddress === known.apiAddress)) return true

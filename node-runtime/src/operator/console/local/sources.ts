@@ -64,16 +64,10 @@ export class Sources {
 
   /** @throws BatonError when nobody gives an overview */
   async look(): Promise<Look> {
-    const central = this.#centralOverview()
-    const failed = central.then(
-      () => null,
-      (error: Error) => error,
-    )
-    const { asked, nodes, overview } = await this.#surveyor.survey(
-      this.#arbiterNode,
-      central.catch(() => null),
-    )
-    const error = await failed
+    const central = this.#centralOverview().catch((error: Error) => error)
+    const given = central.then((answer) => (answer instanceof Error ? null : answer))
+    const { asked, nodes, overview } = await this.#surveyor.survey(this.#arbiterNode, given)
+    const error = await central.then((answer) => (answer instanceof Error ? answer : null))
     const seeing = nodes.flatMap(({ url, answer }) =>
       answer?.overview ? { url: url!, stale: answer.stale, height: answer.status.height } : [],
     )
