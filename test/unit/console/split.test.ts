@@ -200,6 +200,13 @@ test('[DG2] nodes that have just started are no split, also if the control plane
   expect([splitOf(one)?.sites, merged(one)]).toEqual([['x', 'y'], split])
 })
 
+test('[DG2] `baton status` takes the state of the chain from the overviews, as the simulator judges them', () => {
+  const status = { node: 'c1-n1', role: 'master', height: 9, chain: { lastBlockMsAgo: 10, stands: null } }
+  const chain = { height: 9, lastBlockMsAgo: null, stands: false }
+  const answer = { status, health: { reasons: [] }, overview: { ...whole(), node: 'c1-n1', chain } }
+  expect(overviewOfSurvey([{ cluster: 'c1', node: 'c1-n1', answer, linked: null }] as never).chain).toEqual(chain)
+})
+
 test('[DG2] `baton status` drops an earlier word of the control plane when all nodes of that split show their links', () => {
   const split = splitOf(CHOSEN)
   const splitIn = (overview: Overview, answers: (node: NodeFacts) => boolean) => {

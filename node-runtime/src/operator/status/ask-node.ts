@@ -1,6 +1,7 @@
 /** Asks one node how it is, once and without retries. */
 
 import { BatonError, messageOf } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
 import { listOf } from '@baton/shared/base/json-text'
 import type { Overview, Silence } from '@baton/shared/insight/overview'
 import { z } from 'zod'
@@ -113,10 +114,9 @@ export async function askAt(url: string, endpoint: Endpoint, last?: Told): Promi
 /** The earlier answer with the heights and times of this overview. Null: more has changed, or the chain has stalled, and then the results in a status count. */
 function withFigures(last: Answer, overview: Overview | null): Answer | null {
   if (overview?.chain?.stands !== false || shapeOf(overview) !== shapeOf(last.overview!)) return null
-  const { height, lastBlockMsAgo } = overview.chain
   const { engine } = overview.clusters.flatMap(({ nodes }) => nodes).find(({ node }) => node === overview.node) ?? {}
-  const figures = { height, chain: { lastBlockMsAgo, stands: null }, resultHash: null, engine }
-  return { ...last, overview, status: { ...last.status, ...figures } as NodeStatus }
+  const status = { ...last.status, height: overview.chain.height as Height, resultHash: null, engine }
+  return { ...last, overview, status }
 }
 
 /** The parts of an overview that change whenever the other answers of its node say something new to a survey. */

@@ -48,7 +48,7 @@ export function overviewOfSurvey(nodes: readonly Surveyed[], central: Overview |
     // Without an answer, nothing speaks against the control plane.
     controlPlaneUp:
       central !== null || statuses.length === 0 || statuses.some(({ authority }) => authority?.connected !== false),
-    chain: central === null ? chain && { ...chain, stands: chain.stands !== null } : merged!.chain,
+    chain: merged?.chain ?? (chain && { ...chain, stands: chain.stands !== null }),
     clusters: [...known, ...others].map((facts) => ({ ...facts, nodes: facts.nodes.map(surveyed) })),
     split: merged === null ? split : (merged.split ?? null),
     isSplitTold: statuses.some((status) => status.split !== undefined),
