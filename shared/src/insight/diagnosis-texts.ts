@@ -10,29 +10,29 @@ function column(name: 'sentence' | 'note') {
 
 /** `on` is a list of nodes. It and `what` can be empty. */
 const acts: Record<Act, (on: string, what: string) => string> = {
-    start: (on) => `Start ${on || 'all its nodes. A new cluster has no master until its founder runs'}.`,
-    stop: (on) => `Stop ${on}.`,
-    restart: (on) => `Restart ${on}; kill the process if it does not stop.`,
-    'fix-network': (on) =>
-      `Fix the network ${on === '' ? 'between the sites' : `of ${on}`}: links, firewalls and proxies.`,
-    'start-control-plane': () => 'Bring the control plane back.',
-    'free-space': (on, what) => `Free space on ${on}${what && `, on the disk of ${what}`}.`,
-    'fix-setting': (on, what) => `Correct ${what && `${what} in `}the baton.toml of ${on}.`,
-    'fix-files': (on, what) =>
-      `On ${on}, fix the mount, owner or permissions of ${what || 'the path that is named above'}.`,
-    'fix-host': (on) => `Check the host of ${on}: load, memory, disk, network and clock.`,
-    'fix-engine': (on, what) =>
-      what
-        ? `The engine of ${on} ends by itself: check ${what}.`
-        : `Make sure that the engine of ${on} runs and has peers.`,
-    'fix-hsm': (on) => `Check the HSM of ${on}: its connection, its PIN and its key.`,
-    'back-up': (on) => `Run the backup job of ${on} now. If it fails, its output says why.`,
-    upgrade: (on) => `Install the newest Baton on ${on}.`,
-    fence: (on) =>
-      on === ''
-        ? 'Make sure that no earlier host or copy of these nodes still runs.'
-        : `Go on only if these nodes are lost for good, and their hosts are switched off: ${on}.`,
-    decide: (_, what) => `See ${what}.`,
+  start: (on) => `Start ${on || 'all its nodes. A new cluster has no master until its founder runs'}.`,
+  stop: (on) => `Stop ${on}.`,
+  restart: (on) => `Restart ${on}; kill the process if it does not stop.`,
+  'fix-network': (on) =>
+    `Fix the network ${on === '' ? 'between the sites' : `of ${on}`}: links, firewalls and proxies.`,
+  'start-control-plane': () => 'Bring the control plane back.',
+  'free-space': (on, what) => `Free space on ${on}${what && `, on the disk of ${what}`}.`,
+  'fix-setting': (on, what) => `Correct ${what && `${what} in `}the baton.toml of ${on}.`,
+  'fix-files': (on, what) =>
+    `On ${on}, fix the mount, owner or permissions of ${what || 'the path that is named above'}.`,
+  'fix-host': (on) => `Check the host of ${on}: load, memory, disk, network and clock.`,
+  'fix-engine': (on, what) =>
+    what
+      ? `The engine of ${on} ends by itself: check ${what}.`
+      : `Make sure that the engine of ${on} runs and has peers.`,
+  'fix-hsm': (on) => `Check the HSM of ${on}: its connection, its PIN and its key.`,
+  'back-up': (on) => `Run the backup job of ${on} now. If it fails, its output says why.`,
+  upgrade: (on) => `Install the newest Baton on ${on}.`,
+  fence: (on) =>
+    on === ''
+      ? 'Make sure that no earlier host or copy of these nodes still runs.'
+      : `Go on only if these nodes are lost for good, and their hosts are switched off: ${on}.`,
+  decide: (_, what) => `See ${what}.`,
 }
 
 export type DiagnosisTexts = typeof DIAGNOSIS_TEXTS
@@ -50,7 +50,8 @@ export const DIAGNOSIS_TEXTS = {
   also: 'Also:',
   later: 'Ask again when the steps above are done.',
   /** `within` can be empty. One of `causes` ends the sentence. */
-  takeover: (to: string, from: string, ago: string, within: string) => `${to} took over from ${from} ${ago} ago${within && `, within ${within}`}`,
+  takeover: (to: string, from: string, ago: string, within: string) =>
+    `${to} took over from ${from} ${ago} ago${within && `, within ${within}`}`,
   causes: {
     refused: ': its process had ended.',
     silence: ': it had fallen silent.',

@@ -122,7 +122,14 @@ function withFigures(last: Answer, overview: Overview | null): Answer | null {
 /** The parts of an overview that change whenever the other answers of its node say something new to a survey. */
 function shapeOf({ network, node, controlPlaneUp, split, isSplitTold, clusters }: Overview): string {
   const shapes = clusters.map(({ cluster, observer, master, nodes }) => {
-    const states = nodes.map(({ node, role, up, apiAddress, links, health }) => [node, role, up, apiAddress, links, health])
+    const states = nodes.map(({ node, role, up, apiAddress, links, health }) => [
+      node,
+      role,
+      up,
+      apiAddress,
+      links,
+      health,
+    ])
     return [cluster, observer, master, states]
   })
   return JSON.stringify([network, node, controlPlaneUp, split, isSplitTold, shapes])

@@ -52,7 +52,10 @@ export function viewNetwork(survey: Survey, { json, onlyGiven }: ViewOptions): V
   if (!json) return { ...found, lines: [networkText(survey, found.diagnosis, onlyGiven)] }
   // One object for each node that was asked. The first one also has the whole network.
   const whole = onlyGiven ? {} : { network: networkJson(survey, found.diagnosis) }
-  return { ...found, lines: survey.asked.map((told, at) => JSON.stringify({ ...toJson(told), ...(at === 0 && whole) })) }
+  return {
+    ...found,
+    lines: survey.asked.map((told, at) => JSON.stringify({ ...toJson(told), ...(at === 0 && whole) })),
+  }
 }
 
 /** A host can have nodes of several networks. The table shows one, and each other one gets its diagnosis. */
