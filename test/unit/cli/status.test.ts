@@ -119,6 +119,7 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
 
   it('[DG3] --check judges the chain of each asked network, in any order', async () => {
     services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
+    services[1]!.health = () => ({ healthy: true, reasons: [] })
     const check = async (chain: ChainProgress, ...order: number[]) => {
       services[1]!.status = () => statusOf('c9-n1', { network: 'hub', height: 70, chain } as never)
       return runBaton(['status', '--check', '--url', order.map(url).join()])
@@ -186,7 +187,7 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
       service.status = () => statusOf(`c1-n${at + 1}`, { network: 'trade' } as never)
     await deadNode('c1-n3', 'trade', url(0))
     const { stdout } = await runBaton(['status'], { cwd: folder })
-    expect(stdout).toMatch(/^c1 +c1-n1 +x +master.*\nc1 +c1-n2 .*\nc1 +c1-n3 +- +silent/m)
+    expect(stdout).toMatch(/^c1 +c1-n1 +x +master.*^c1 +c1-n2 +x.*^c1 +c1-n3 +- +silent/ms)
   })
 
   it('[DG2] counts a dead node of this host for the network of its genesis', async () => {
