@@ -28,14 +28,14 @@ const MOST_WORDS: Readonly<Record<string, number>> = {
   docs: 600,
   'docs/formats': 5_800,
   'docs/ledger': 20_200,
-  'docs/network': 16_000,
-  'docs/operate': 15_000,
+  'docs/network': 15_200,
+  'docs/operate': 13_700,
   'docs/reference': 15_000,
   'docs/samples': 3_200,
-  'docs/start': 4_800,
-  'docs/storage': 7_200,
+  'docs/start': 4_600,
+  'docs/storage': 6_800,
   'docs/upgrade': 5_000,
-  'docs/validator': 9_400,
+  'docs/validator': 8_900,
 }
 
 test('each folder of the manual stays within its words', () => {
