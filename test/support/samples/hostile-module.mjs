@@ -114,6 +114,7 @@ export default {
         lazy,
         guarded,
         once: once(FAULTS.loop),
+        'huge-once': once(FAULTS.huge),
         'slow-once': once(slow),
         'deep-read': deepRead,
         ...Object.fromEntries(

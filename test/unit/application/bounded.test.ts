@@ -22,6 +22,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { ownAction } from '../../../node-runtime/src/client/index.ts'
 import { readyTransaction } from '../../../node-runtime/src/client/sign.ts'
 import { bounded } from '../../../node-runtime/src/daemon/chain/application/bounded.ts'
+import { StoppableInstance } from '../../../node-runtime/src/daemon/chain/application/instances.ts'
 import { loadModule } from '../../../node-runtime/src/daemon/chain/application/load.ts'
 import { readModuleFile } from '../../../node-runtime/src/daemon/chain/application/module-file.ts'
 import { accepted } from '../../../node-runtime/src/daemon/chain/snapshots/accepted.ts'
@@ -48,7 +49,7 @@ function judged<Result>(attempt: () => Result): Promise<Result> {
   )
 }
 
-async function master() {
+async function master(load = () => loadModule(MODULE, genesis)) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bounded-'))
   const reader = openSqliteStore({ folder })
   onTestFinished(() => {
@@ -56,7 +57,6 @@ async function master() {
     rmSync(folder, { recursive: true })
   })
   const lines: LogFields[] = []
-  const load = () => loadModule(MODULE, genesis)
   const log = { error: (fields: LogFields) => void lines.push(fields) }
   const application = await bounded(await load(), { module: MODULE.hash, log, deaths: () => [], load })
   const bound = application[BOUND]!
@@ -226,6 +226,43 @@ test.each([
   // This one ends in the stopped instance, and spoils the one that confirms it.
   expect([approves(endless()), approves(endless())]).toEqual([false, false])
   expect((await judged(() => propose(signed(PUT)))).taken).toHaveLength(1)
+})
+
+test('[LE56] however often both instances for trials were stopped, an innocent sender passes after 0.1 s', async () => {
+  let loads = 0
+  const { signed, vote, propose } = await master(() => loadModule(MODULE, genesis).finally(() => loads++))
+  vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] })
+  // A busy host must not look like a module that is slow to load.
+  vi.spyOn(process, 'threadCpuUsage').mockReturnValue({ user: 0, system: 0 })
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks())
+  for (let attack = 1; attack <= 30; attack++) {
+    // The first call stops the second instance. The next one ends there, and stops the third.
+    for (let count = 0; count < 5; count++) expect(vote(signed(call('huge-once', 1e9)))).not.toBeNull()
+    expect(vote(signed(PUT))?.why).toContain('both instances')
+    await new Promise(setImmediate)
+    await vi.advanceTimersByTimeAsync(100)
+    expect([loads, vote(signed(PUT)), propose(signed(call('huge-once', 1))).leftOut]).toEqual([
+      3 + 2 * attack,
+      null,
+      [],
+    ])
+  }
+})
+
+test('[LE56] a module that is slow to load gets a tenth of the time for it, also if the load fails', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] })
+  let loads = 0
+  vi.spyOn(process, 'threadCpuUsage').mockImplementation(() => ({ user: 200_000 * loads, system: 0 }))
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks())
+  const instance = new StoppableInstance({} as never, async () =>
+    ++loads % 2 === 0 ? ({} as never) : Promise.reject(),
+  )
+  for (let ms = 0; ms < 9_000; ms += 100) {
+    instance.stopped('loop')
+    await new Promise(setImmediate)
+    await vi.advanceTimersByTimeAsync(100)
+  }
+  expect(loads).toBe(5)
 })
 
 test('[LE54 LE56] calls that are slow only in the instance that confirms them get no more time in a block', async () => {

@@ -5,10 +5,11 @@
  */
 
 import type { Application, OwnAction } from '@baton/shared/core/chain/application'
+import { threadWorkMs } from '../../../platform/processor-wait.ts'
 import { withMethods } from './with-methods.ts'
 
-/** Node never frees an imported module, so the wait for a new instance doubles, until an instance has lasted for a day. */
-const RENEW_MS = { first: 100, most: 3_600_000, lasted: 86_400_000 }
+/** The pause between two loads of an instance: so many times the work of the last load. */
+const REST = { factor: 10, leastMs: 100 }
 
 /** Passes each call to the instance that `stoppable` names, and otherwise to `first`. */
 export function routed(first: Application, stoppable: () => StoppableInstance | undefined): Application {
@@ -32,8 +33,7 @@ export class StoppableInstance {
   readonly stoppedIn = new Set<string>()
   application: Application
   readonly #load: () => Promise<Application>
-  #waitMs = RENEW_MS.first
-  #renewedAt = performance.now()
+  #restsUntil = 0
 
   constructor(application: Application, load: () => Promise<Application>) {
     this.application = application
@@ -43,19 +43,20 @@ export class StoppableInstance {
   stopped(entry: string): void {
     const isFirst = this.stoppedIn.size === 0
     this.stoppedIn.add(entry)
-    if (!isFirst) return
-    if (performance.now() - this.#renewedAt > RENEW_MS.lasted) this.#waitMs = RENEW_MS.first
     // The caller may still run under a timer.
-    process.nextTick(() => this.#renewLater())
+    if (isFirst) process.nextTick(() => this.#renewLater())
   }
 
   #renewLater(): void {
-    const take = (loaded: Application) => {
-      this.application = loaded
-      this.stoppedIn.clear()
-      this.#renewedAt = performance.now()
-    }
-    setTimeout(() => this.#load().then(take, () => this.#renewLater()), this.#waitMs).unref()
-    this.#waitMs = Math.min(2 * this.#waitMs, RENEW_MS.most)
+    setTimeout(() => void this.#renew(), Math.max(0, this.#restsUntil - performance.now())).unref()
+  }
+
+  async #renew(): Promise<void> {
+    const workedMs = threadWorkMs()
+    const loaded = await this.#load().catch(() => null)
+    this.#restsUntil = performance.now() + Math.max(REST.leastMs, REST.factor * (threadWorkMs() - workedMs))
+    if (loaded === null) return this.#renewLater()
+    this.application = loaded
+    this.stoppedIn.clear()
   }
 }

@@ -16,6 +16,7 @@ import { APPLICATION_INTERFACE, type ApplicationModule } from '../../../setup/ap
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import type { ModuleFile } from './module-file.ts'
 import { importModule } from './module-file.ts'
+import type { RunAnew } from './run-anew.ts'
 import { installSeal, leaveSeal, sealed } from './sealed.ts'
 import { LOAD, tooSlow, withinLoadTime } from './trial-import.ts'
 import { withEachCall, withMethods } from './with-methods.ts'
@@ -24,16 +25,15 @@ const METHODS = ['check', 'execute', 'query'] as const
 
 /**
  * The application that a configuration names, as it is: its module can import others, and nothing is sealed.
- * @param instance the end of its URL; another one runs the file anew
  * @throws BatonError APPLICATION_INVALID when the module cannot be loaded, fails, has a wrong interface, or is not the one of genesis
  */
 export async function loadApplication(
   { genesis, applicationFile: file }: Pick<NodeConfig, 'genesis' | 'applicationFile'>,
-  instance = '',
+  run: RunAnew = () => import(pathToFileURL(file!).href),
 ): Promise<Application> {
   if (file === null)
     return ofGenesis(new RecordsAndTransfers(genesis), genesis, `the built-in application, ${RECORDS_AND_TRANSFERS}`)
-  const module = await imported(file, () => import(pathToFileURL(file).href + instance))
+  const module = await imported(file, run)
   return ofGenesis(await created(module, file, genesis), genesis, file)
 }
 
@@ -86,11 +86,7 @@ export function mempoolDemands(application: Application, genesis: Genesis, tip: 
   return application.snapshot === new RecordsAndTransfers(genesis).snapshot ? ownedDemands(genesis, tip) : PLAIN_DEMANDS
 }
 
-async function imported(
-  file: string,
-  load: () => Promise<{ readonly default?: unknown }>,
-  remedy = 'correct the module',
-): Promise<unknown> {
+async function imported(file: string, load: RunAnew, remedy = 'correct the module'): Promise<unknown> {
   try {
     return (await load()).default
   } catch (error) {

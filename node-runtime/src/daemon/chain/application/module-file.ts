@@ -7,6 +7,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { reasonOf } from '../../../platform/files/file-error.ts'
+import { type RunAnew, runsOf } from './run-anew.ts'
 import { installSeal } from './sealed.ts'
 import { tryImport, withinLoadTime } from './trial-import.ts'
 
@@ -20,8 +21,7 @@ export interface ModuleFile {
 const IMPORTS = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto']
 const URL_START = 'data:text/javascript;module=baton;base64,'
 let areImportsChecked = false
-let imports = 0
-const loadable = new Set<Hash>()
+const loadable = new Map<Hash, RunAnew>()
 
 /** @throws BatonError APPLICATION_INVALID */
 export function readModuleFile(file: string): ModuleFile {
@@ -58,12 +58,14 @@ export async function readModuleInput(): Promise<ModuleFile> {
 export async function importModule({ hash, bytes }: ModuleFile): Promise<{ readonly default?: unknown }> {
   checkImports()
   installSeal()
-  // Without a name, each line of a stack would have the whole module.
-  const source = Buffer.concat([bytes, Buffer.from(`\n//# sourceURL=${hash}.mjs\n`)])
-  const url = `${URL_START}${source.toString('base64')}`
-  if (!loadable.has(hash)) await tryImport(url, IMPORTS)
-  loadable.add(hash)
-  return withinLoadTime(import(/* @vite-ignore */ `${url}#${imports++}`))
+  if (!loadable.has(hash)) {
+    // Without a name, each line of a stack would have the whole module.
+    const source = Buffer.concat([bytes, Buffer.from(`\n//# sourceURL=${hash}.mjs\n`)])
+    const url = `${URL_START}${source.toString('base64')}`
+    await tryImport(url, IMPORTS)
+    loadable.set(hash, loadable.get(hash) ?? runsOf(url))
+  }
+  return withinLoadTime(loadable.get(hash)!())
 }
 
 function checkImports(): void {

@@ -1,6 +1,6 @@
 /** LE38: the applications of one node: that of the first blocks, and the modules in its data folder. */
 
-import { randomUUID } from 'node:crypto'
+import { pathToFileURL } from 'node:url'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { Application } from '@baton/shared/core/chain/application'
@@ -13,6 +13,7 @@ import { loadApplication, loadModule } from './load.ts'
 import type { ModuleFile } from './module-file.ts'
 import { readModuleFile } from './module-file.ts'
 import { installedIn, markOf, notedFirst, readInstalled } from './module-folder.ts'
+import { runsOf } from './run-anew.ts'
 
 type Config = Pick<NodeConfig, 'genesis' | 'applicationFile' | 'dataFolder'>
 /** `module` is null for the built-in application. `load` makes another instance. */
@@ -71,7 +72,7 @@ export class NodeApplications implements Applications {
   }
 
   async #loadInstalled(): Promise<void> {
-    const { dataFolder, genesis } = this.#config
+    const { dataFolder } = this.#config
     const installed = installedIn(dataFolder)
     for (const hash of this.failed.keys()) if (!installed.includes(hash)) this.failed.delete(hash)
     for (const hash of installed) {
@@ -80,7 +81,7 @@ export class NodeApplications implements Applications {
       if (this.failed.has(hash) && this.#tried.get(hash) === mark) continue
       this.#tried.set(hash, mark)
       try {
-        const load = () => loadModule(readInstalled(dataFolder, hash), genesis)
+        const load = loaderOf(readInstalled(dataFolder, hash), this.#config)
         this.modules.set(hash, await this.#wrap(await load(), hash, load))
         this.failed.delete(hash)
       } catch (error) {
@@ -107,13 +108,18 @@ export function lacksFirstModule({ genesis: { module }, dataFolder, applicationF
   return applicationFile === null || readModuleFile(applicationFile).hash !== module
 }
 
+/** Keeps the bytes, so that a stopped instance is replaced whatever happens to the file. */
+function loaderOf(module: ModuleFile, { genesis }: Config): Load {
+  return () => loadModule(module, genesis)
+}
+
 function loaderOfFirst(config: Config, configured: ModuleFile | null): Load {
   const { genesis, dataFolder } = config
   const installed = installedIn(dataFolder)
   const { module } = genesis
   if (module !== undefined) {
-    if (configured?.hash === module) return () => loadModule(configured, genesis)
-    if (installed.includes(module)) return () => loadModule(readInstalled(dataFolder, module), genesis)
+    if (configured?.hash === module) return loaderOf(configured, config)
+    if (installed.includes(module)) return loaderOf(readInstalled(dataFolder, module), config)
     const has = configured === null ? 'this node does not have it' : `${configured.file} is ${configured.hash}`
     throw lacking({ module, from: 1 as Height }, has)
   }
@@ -124,13 +130,11 @@ function loaderOfFirst(config: Config, configured: ModuleFile | null): Load {
       remedy: `${noted === null ? 'remove the setting' : `put back the module ${noted}`}: the node changes by itself at the agreed height`,
     })
   }
-  let loaded = 0
-  return async () => {
-    if (configured === null || loaded++ === 0) return loadApplication(config)
-    if (readModuleFile(configured.file).hash !== configured.hash)
-      throw new BatonError('APPLICATION_INVALID', `${configured.file} has changed since this node started`)
-    return loadApplication(config, `#${randomUUID()}`)
-  }
+  if (configured === null) return () => loadApplication(config)
+  const run = runsOf(pathToFileURL(configured.file).href, () => {
+    if (readModuleFile(configured.file).hash !== configured.hash) throw new Error('it has changed during the start')
+  })
+  return () => loadApplication(config, run)
 }
 
 function lacking({ module, from }: AgreedModule, why: string): BatonError {
