@@ -1,6 +1,7 @@
 /*
  * A PKCS#11 library that passes calls to SoftHSM, and notes logins and logouts in FOLDER/calls. Other files there hold a number:
  *   result   the result of each login and signature
+ *   login    the result of each login alone; -1 ends the process
  *   refusal  the result of a login that SoftHSM refuses
  *   once     the result of the next signature
  *   longest  the longest text that it signs
@@ -34,7 +35,9 @@ static long open_session(long slot, long flags, void *data, void *notify, long *
   return real[OPEN](slot, flags, data, notify, session) ?: number(FOLDER "/flags", 4) & 4 ? 0 : real[LOGIN](*session, 1L, PIN, strlen(PIN));
 }
 static long login(long session, long user, char *pin, long size) {
-  long result = (note("login "), number(FOLDER "/result", 0) ?: real[LOGIN](session, user, pin, size));
+  long own = (note("login "), number(FOLDER "/login", 0));
+  if (own == -1) _Exit(1);
+  long result = own ?: number(FOLDER "/result", 0) ?: real[LOGIN](session, user, pin, size);
   return result ? number(FOLDER "/refusal", result) : 0;
 }
 static long logout(long session) { return note("logout "), real[LOGOUT](session); }

@@ -1,6 +1,6 @@
 /** SG14: the key in an HSM, with SoftHSM. */
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -54,6 +54,18 @@ async function changePin(key: HsmKey): Promise<void> {
   )
   process.kill(childPid(), 'SIGKILL')
   await key.test()
+}
+
+/** Lets the token refuse one PIN, as the manual says. It shows that only by this sign. */
+async function showRefusal(module: string, sign: 'result' | 'flag'): Promise<void> {
+  if (sign === 'result') set('flags', 4)
+  else set('refusal', CKR.FUNCTION_FAILED)
+  for (const pin of ['314158', PIN, PIN]) {
+    set('pin', pin)
+    await (await tested({ module })).stop()
+    rmSync(join(folder, 'data/wrong-pins'))
+  }
+  set('calls', '')
 }
 
 /** The process that the last key has started. */
@@ -190,6 +202,51 @@ test('[SG14] a token that reports no count gets three unclear logins, whatever r
   rmSync(join(data, 'wrong-pins'))
   await again.test()
   expect(again.problem).toBeNull()
+})
+
+test.each(['result', 'flag'] as const)(
+  '[SG14] with a token that has shown a wrong PIN by its %s, failing logins end at the next test, also across a restart',
+  async (sign) => {
+    const module = shimIn(folder)
+    await showRefusal(module, sign)
+    set('login', CKR.FUNCTION_FAILED)
+    await tested({ module })
+    const key = await tested({ module })
+    await testEvery(key, 0, 3)
+    expect([key.problem, logins()]).toEqual([expect.stringContaining('C_Login with CKR_FUNCTION_FAILED'), 5])
+    set('login', 0)
+    await key.test()
+    expect(key.problem).toBeNull()
+
+    await changePin(key)
+    await testEvery(key, 3_600_000, 2)
+    expect(logins()).toBe(7)
+  },
+)
+
+test.each([
+  ['gives no answer', -1, 'shim.so'],
+  ['has another library', CKR.FUNCTION_FAILED, 'other.so'],
+])(
+  '[SG14] a token that has shown a wrong PIN by its result still gets only three logins if it %s',
+  async (_, login, name) => {
+    const module = shimIn(folder)
+    copyFileSync(module, join(folder, 'other.so'))
+    await showRefusal(module, 'result')
+    set('login', login)
+    for (let start = 0; start < 4; start++) await tested({ module: join(folder, name) })
+    expect(logins()).toBe(3)
+  },
+)
+
+test('[SG14] `config check` warns until it has seen the token refuse a PIN, and its advice ends that', async () => {
+  const hsm = parseKeyUri(keyUri(join(folder, 'pin'))) as HsmObject
+  const warnings = async () => String(await checkHsm({ hsm, publicKey: VALIDATOR.publicKey }, join(folder, 'data')))
+  expect(await warnings()).toContain('once with a wrong one')
+  set('pin', '314158')
+  await expect(warnings()).rejects.toThrow('has not accepted the PIN')
+  set('pin', PIN)
+  expect(await warnings()).not.toContain('PIN')
 })
 
 test('[SG14] a corrected PIN file ends the wait also on a node that has restarted since its unclear login', async () => {

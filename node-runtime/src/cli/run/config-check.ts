@@ -23,7 +23,7 @@ import { NodeNotices } from '../../setup/identity/node-notices.ts'
 const SHORT_KEEP_MS = 3 * 3_600_000
 const END_MS = 1_000
 
-/** HO4: reads what a start reads, with the same code, and writes nothing but `data/wrong-pins`, around a login to an HSM (SG14). @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, IDENTITY_INVALID, APPLICATION_INVALID */
+/** HO4: reads what a start reads, with the same code, and writes nothing but `data/wrong-pin*`, around a login to an HSM (SG14). @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, IDENTITY_INVALID, APPLICATION_INVALID */
 export async function configCheck(file: string, { json }: OutputOptions): Promise<void> {
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error

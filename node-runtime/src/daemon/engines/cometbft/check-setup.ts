@@ -67,7 +67,7 @@ function lacksShare({ engine, dataFolder }: ValidatorNode): boolean {
 
 /**
  * SG14: logs in, and signs a text that is no vote.
- * @returns a warning if the PIN is not there, or the token is slow
+ * @returns a warning if the PIN is not there, the token is slow, or its refusals are unknown
  * @throws BatonError CONFIG_INVALID
  */
 export async function checkHsm(
@@ -86,7 +86,10 @@ export async function checkHsm(
   const tooShort =
     longest &&
     `the HSM token ${hsm.token} signs at most ${longest} bytes: with longer vote extensions, the validator cannot precommit`
-  if (problem === null) return [slowness, tooShort].filter((one) => typeof one === 'string')
+  const unseen =
+    key.mayMistakeOutage &&
+    `Baton has never seen the HSM token ${hsm.token} refuse a PIN, so it cannot tell failing logins from a wrong PIN, and then waits for minutes. If the token allows several wrong PINs, run this check once with a wrong one in ${hsm.pinFile}, and then with the right one`
+  if (problem === null) return [slowness, tooShort, unseen].filter((one) => typeof one === 'string')
   throw new BatonError('CONFIG_INVALID', problem, { remedy: 'see docs/validator/hsm.md' })
 }
 

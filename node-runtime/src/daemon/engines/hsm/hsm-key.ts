@@ -21,8 +21,8 @@ const TEST_TEXT = Buffer.from('\0Baton tests this key')
 /** Between tests, so that a standby knows before it is needed. Each failed login may hold a session of the token for a while. */
 const PAUSES = { firstMs: 3_000, mostMs: 9_000 }
 /**
- * A general error or silence after a PIN may be an outage, or a wrong PIN that the token has counted. So only so many logins in a row may end that way,
- * and these are the pauses between them, unless the token is seen to return.
+ * A general error or silence after a PIN may be an outage, or a wrong PIN that the token has counted. A token that is known to show wrong PINs settles that.
+ * With any other, only so many logins in a row may end that way, and these are the pauses between them, unless the token is seen to return.
  */
 const UNCLEAR = { most: 3, pausesMs: [15_000, 300_000] }
 /** The longest vote extension of CometBFT, with what is signed around it. */
@@ -74,6 +74,12 @@ export class HsmKey {
     return this.#speed.isSlow
       ? `the HSM token ${this.#object.token} takes more than ${SLOW.ms} ms for a signature`
       : null
+  }
+
+  /** The token takes a PIN, and has never shown a wrong one. */
+  get mayMistakeOutage(): boolean {
+    const hasShown = (['result', 'flag'] as const).some((sign) => this.#wrongPins.hasShown(sign, this.#object.module))
+    return !hasShown && this.#tried?.pin !== ''
   }
 
   /** Returns one signature for each text, or why there are none. */
@@ -166,6 +172,10 @@ export class HsmKey {
     if ('why' in opened) return this.#fail(opened.why)
     if (this.#isStopped) return
     if (pin === '' && opened.needsPin) return this.#fail(`needs a PIN, and ${pinFile} is empty`)
+    if (opened.hasCounted) this.#wrongPins.noteShown('flag', object.module)
+    const showsCount = this.#wrongPins.hasShown('flag', object.module)
+    // The token has counted none of the earlier logins. While it is away, the flags may be the library's own.
+    if (showsCount && !opened.hasCounted && !opened.isAway) unclear = 0
     const heldBack = this.#whyNoLogin(unclear, opened)
     if (heldBack !== null) return this.#fail(heldBack)
     this.#tried ??= { pin, isAccepted: false }
@@ -180,9 +190,15 @@ export class HsmKey {
       this.#isLoggedIn = true
       return
     }
-    if (answer.pin === 'wrong') this.#wrongPins.add(pin)
+    if (answer.pin === 'wrong') {
+      this.#wrongPins.add(pin)
+      this.#wrongPins.noteShown('result', object.module)
+    }
+    // The flag is the better witness, because it also shows a refusal that was lost on its way.
+    const isOutage = !showsCount && this.#wrongPins.hasShown('result', object.module)
+    const isUnclear = answer.pin === 'unanswered' || (answer.pin === 'unknown' && !isOutage)
     const pauseMs = (this.#tried.isAccepted && UNCLEAR.pausesMs[unclear]) || Number.POSITIVE_INFINITY
-    if (answer.pin === 'unknown') this.#retry = { at: performance.now() + pauseMs, wasAway: answer.isAway === true }
+    if (isUnclear) this.#retry = { at: performance.now() + pauseMs, wasAway: answer.isAway === true }
     else this.#wrongPins.setUnclear(unclear)
     this.#fail(answer.pin === 'wrong' ? `${refused} (it ${answer.why})` : answer.why)
   }
@@ -231,10 +247,10 @@ export class HsmKey {
         child.off('message', settle).off('exit', ended)
         resolve(answer)
       }
-      const ended = () => settle({ why: 'has ended the process that talks to it', pin: 'unknown' })
+      const ended = () => settle({ why: 'has ended the process that talks to it', pin: 'unanswered' })
       // If this process has stood still, the answer may be waiting. `setImmediate` lets it in first.
       const timer = setTimeout(
-        () => setImmediate(settle, { why: `does not answer within ${limitMs / 1_000} s`, pin: 'unknown' }),
+        () => setImmediate(settle, { why: `does not answer within ${limitMs / 1_000} s`, pin: 'unanswered' }),
         limitMs,
       )
       child.on('message', settle).on('exit', ended)

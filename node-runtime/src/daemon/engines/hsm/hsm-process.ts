@@ -13,7 +13,11 @@ export type HsmAnswer =
       readonly hasCounted?: boolean
       readonly isAway?: boolean
     }
-  | { readonly why: string; readonly pin: LoginFailure['pin'] | 'not-counted'; readonly isAway?: boolean }
+  | {
+      readonly why: string
+      readonly pin: LoginFailure['pin'] | 'not-counted' | 'unanswered'
+      readonly isAway?: boolean
+    }
 
 const [PR_SET_PDEATHSIG, SIGKILL] = [1, 9]
 

@@ -1,4 +1,4 @@
-/** SG14: remembers the PINs that a token has refused, and how many logins have had no clear answer, also through a restart. */
+/** SG14: remembers the PINs that a token has refused, how it shows a refusal, and how many logins have had no clear answer, also through a restart. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -12,50 +12,74 @@ const HASH_CHARACTERS = 4
 /** The line for a login without a clear answer. It says nothing of the PIN, which may be the right one. */
 const UNCLEAR = '?\n'
 
+/** How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. */
+type Sign = 'result' | 'flag'
+
 export class WrongPins {
   readonly path: string
+  /** A file of its own, because operators delete the other one. */
+  readonly #signsPath: string
   readonly #dataFolder: string
   readonly #token: string
-  /** What the file should have, and could not take. */
-  #unwritten: string | null = null
+  /** What a file should have, and could not take. */
+  readonly #unwritten = new Map<string, string>()
 
   constructor(dataFolder: string, token: string) {
     this.path = join(dataFolder, 'wrong-pins')
+    this.#signsPath = join(dataFolder, 'wrong-pin-signs')
     this.#dataFolder = dataFolder
     this.#token = token
   }
 
   /** @throws Error if the file cannot be read */
   read(pin: string): { readonly isWrong: boolean; readonly unclear: number } {
-    const text = this.#text()
+    const text = this.#text(this.path)
     return { isWrong: text.includes(this.#lineOf(pin)), unclear: text.split(UNCLEAR).length - 1 }
   }
 
   add(pin: string): void {
-    this.#change((text) => text + this.#lineOf(pin))
+    this.#change(this.path, (text) => text + this.#lineOf(pin))
   }
 
   setUnclear(count: number): void {
-    this.#change((text) => text.replaceAll(UNCLEAR, '') + UNCLEAR.repeat(count))
+    this.#change(this.path, (text) => text.replaceAll(UNCLEAR, '') + UNCLEAR.repeat(count))
   }
 
-  #change(change: (text: string) => string): void {
+  /** Whether the token has shown this sign through this library. */
+  hasShown(sign: Sign, library: string): boolean {
     try {
-      this.#unwritten = change(this.#text())
+      return this.#text(this.#signsPath).includes(this.#lineOfSign(sign, library))
+    } catch {
+      return false
+    }
+  }
+
+  noteShown(sign: Sign, library: string): void {
+    if (!this.hasShown(sign, library)) this.#change(this.#signsPath, (text) => text + this.#lineOfSign(sign, library))
+  }
+
+  #change(path: string, change: (text: string) => string): void {
+    try {
+      const text = change(this.#text(path))
+      this.#unwritten.set(path, text)
       if (makeFolder(this.#dataFolder, 0o700)) giveToOwnerOfFolder(this.#dataFolder)
-      replaceFile(this.path, this.#unwritten, true)
-      giveToOwnerOfFolder(this.path)
-      this.#unwritten = null
+      replaceFile(path, text, true)
+      giveToOwnerOfFolder(path)
+      this.#unwritten.delete(path)
     } catch {
       // A full disk must not stop a login.
     }
   }
 
-  #text(): string {
-    return this.#unwritten ?? (existsSync(this.path) ? readText(this.path) : '')
+  #text(path: string): string {
+    return this.#unwritten.get(path) ?? (existsSync(path) ? readText(path) : '')
   }
 
   #lineOf(pin: string): string {
     return `${sha256(Buffer.from(JSON.stringify([this.#token, pin]))).slice(0, HASH_CHARACTERS)}\n`
+  }
+
+  #lineOfSign(sign: Sign, library: string): string {
+    return `${JSON.stringify([library, this.#token, sign])}\n`
   }
 }
