@@ -102,7 +102,7 @@ export class SilenceWatch {
   /** A write waits for its block, so its time says little about the way, and would make the client slower to leave a master than its standby is. */
   #measureWay(): void {
     const couldFall = this.#within(PROBE_MS, this.#fastestMs, 4) > this.#within(PROBE_MS, 0, 4)
-    if (couldFall && performance.now() - this.#probedAt >= PROBE_AGAIN.mostMs) this.#sendProbe()
+    if (couldFall && performance.now() - this.#probedAt >= PROBE_AGAIN.mostMs) this.#sendProbe(true)
   }
 
   /** A call has failed in a way in which it may not fail at another node. */
@@ -144,13 +144,15 @@ export class SilenceWatch {
     }
   }
 
-  #sendProbe(): void {
+  #sendProbe(onlyMeasures = false): void {
     if (this.#isProbing) return
     this.#isProbing = true
     const sentAt = performance.now()
     this.#probedAt = sentAt
     const answered = (condition: Condition) => {
       if (this.#fastestMs !== null) this.#fastestMs = Math.min(this.#fastestMs, performance.now() - sentAt)
+      // Unless a call has become late since, the answer must neither end a failure nor delay the next probe.
+      if (onlyMeasures && this.#condition === 'well') return
       this.#answeredProbes += 1
       this.#hasFailed = false
       this.#heard(condition)

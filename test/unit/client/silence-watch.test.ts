@@ -44,6 +44,35 @@ test.each([
   },
 )
 
+/** Its second answer has caused a probe, which is answered after 2 ms. */
+function measuring(isSuccess: boolean): SilenceWatch {
+  let probes = 0
+  const answers = (resolve: (condition: 'well') => void) => probes++ === 0 && setTimeout(resolve, 2, 'well')
+  const watch = new SilenceWatch(() => new Promise(answers), lan.suspectAfterMs)
+  const unwatch = watch.watch(() => {})
+  watch.answered(100, true)
+  watch.answered(100, isSuccess)
+  unwatch()
+  expect(probes).toBe(1)
+  return watch
+}
+
+test('[API9] a probe that measures the way does not end the avoidance of a node that has just failed', async () => {
+  const watch = measuring(false)
+  watch.failed()
+  await vi.advanceTimersByTimeAsync(100)
+  expect(watch.isAvoided).toBe(true)
+})
+
+test('[API9] a probe that measures the way does not lengthen the wait of the next call', async () => {
+  const watch = measuring(true)
+  await vi.advanceTimersByTimeAsync(1_000)
+  const began = performance.now()
+  watch.watch(() => {})
+  while (watch.condition === 'well') vi.advanceTimersToNextTimer()
+  expect(performance.now() - began).toBeLessThan(250)
+})
+
 test('[API9] with the preset fast, a client that is far away still gives a node the time of the way', () => {
   expect(silentAfterMs(fast.suspectAfterMs, [100])).toBeGreaterThanOrEqual(600)
 })
