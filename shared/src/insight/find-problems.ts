@@ -11,7 +11,7 @@ import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './ov
 import { withPrerequisites } from './prerequisites.ts'
 import type { AtNode, Found, InNetwork, Places, Row } from './problem.ts'
 import { PROBLEM_CODES, PROBLEMS, type ProblemCode } from './problems.ts'
-import { names } from './steps.ts'
+import { allSteps, names } from './steps.ts'
 import { votingByEngines } from './voting.ts'
 import { isFault, severityOfAlert } from './well.ts'
 
@@ -128,10 +128,7 @@ function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Prob
 
 /** A remedy may also need a node of another cluster. */
 function concerns({ nodes, plan }: Problem, node: NodeId): boolean {
-  return (
-    nodes.includes(node) ||
-    [...plan.steps, ...plan.otherwise].some((step) => step.kind === 'act' && step.on.includes(node))
-  )
+  return nodes.includes(node) || allSteps(plan).some((step) => step.kind === 'act' && step.on.includes(node))
 }
 
 /** Why a node has no links, as the node or its host has shown. */

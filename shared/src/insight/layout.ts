@@ -48,15 +48,8 @@ function wholeCluster(cluster: LayoutCluster): ClusterFacts {
   const nodes = cluster.nodes.map(({ node, site, priority, address = null, noFailover = false }): NodeFacts => {
     const role = node === founder ? 'master' : standbys.includes(node) ? 'standby' : 'ordinary'
     const well = { up: true, links: null, height: 0, lag: 0, bar: null, health: [] }
-    return {
-      node,
-      site,
-      role,
-      priority,
-      apiAddress: address,
-      obstacles: namesOf({ 'no-failover': noFailover }),
-      ...well,
-    }
+    const obstacles = namesOf({ 'no-failover': noFailover })
+    return { node, site, role, priority, apiAddress: address, obstacles, ...well }
   })
   return { ...unknownCluster(cluster), source: 'member', master: { node: founder, epoch: 1, since: null }, nodes }
 }

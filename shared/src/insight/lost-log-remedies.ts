@@ -1,10 +1,9 @@
 /** DG4, RC5: the steps with which the members continue the chain without lost logs, and give up as few blocks as possible. */
 
 import type { ClusterId } from '../base/ids.ts'
-import type { HealthReason } from '../formats/health.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './node-state.ts'
-import { type ClusterFacts, hasAlert, hasNoOwnLog, type NodeFacts, type Overview } from './overview.ts'
+import { alertWith, type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import { asFallback } from './prerequisites.ts'
 import type { Found, InNetwork, Scene } from './problem.ts'
 import {
@@ -20,6 +19,9 @@ import {
   settle,
 } from './steps.ts'
 
+/** AR5: why a restored node has not executed its whole archive. */
+export const ARCHIVE_GAP = ['archive-unexecuted', 'archive-empty'] as const
+
 export function continuing(members: readonly ClusterId[]): Found {
   return { continuing: members, commands: members.map((cluster) => operate(cluster, 'recovery continue').command) }
 }
@@ -27,8 +29,8 @@ export function continuing(members: readonly ClusterId[]): Found {
 export function remedyOfLostLogs({ found, overview, nodes }: Scene<InNetwork>): Remedy {
   const { clusters } = overview
   const down = silentHolders(clusters)
-  const gapped = names(nodes.filter((node) => archiveGapOf(node) !== undefined))
-  const unmounted = names(nodes.filter((node) => archiveGapOf(node)?.cause === 'archive-empty'))
+  const gapped = names(nodes.filter((node) => alertWith(node, ...ARCHIVE_GAP)))
+  const unmounted = names(nodes.filter((node) => alertWith(node, ...ARCHIVE_GAP)?.cause === 'archive-empty'))
   const reach = (member: ClusterId) => lastBlockIn(clusters.filter(({ cluster }) => cluster === member))
   // RC5: the others can fetch the blocks of a cluster only when it has a master, so the one with the most goes first.
   const members = (found.continuing ?? []).toSorted((a, b) => reach(b) - reach(a))
@@ -77,13 +79,8 @@ function rebuildRestored(
   const due = stuck.filter(({ isRebuilt }) => !isRebuilt)
   // A master that recovers without any log has begun a new one, which has no vote yet.
   const begunAnew = nodesOf(clusters.filter((facts) => facts.nodes.some(({ waits }) => waits?.hasNoLog)))
-  if (due.some((node) => !hasNoOwnLog(node) && !begunAnew.includes(node))) return remedy([RESULTS_PAGE])
+  if (due.some((node) => !alertWith(node, 'log-lost') && !begunAnew.includes(node))) return remedy([RESULTS_PAGE])
   return remedy(due.length === 0 ? [settle(clusters)] : rebuildNow(names(due)), [RESULTS_PAGE])
-}
-
-/** AR5: why a restored node has not executed its whole archive. */
-export function archiveGapOf({ health }: NodeFacts): HealthReason | undefined {
-  return health.find(({ cause }) => cause === 'archive-unexecuted' || cause === 'archive-empty')
 }
 
 export function differs(node: NodeFacts): boolean {

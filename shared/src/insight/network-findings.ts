@@ -4,9 +4,10 @@ import type { ClusterId } from '../base/ids.ts'
 import { quorum } from '../base/quorum.ts'
 import type { HealthReason } from '../formats/health.ts'
 import { controlPlaneSiteOf } from './control-plane-site.ts'
-import { archiveGapOf, continuing } from './lost-log-remedies.ts'
+import { ARCHIVE_GAP, continuing } from './lost-log-remedies.ts'
 import { hasLostLog, hasProcess, hasRunningMaster, nodesOf, unheardOf } from './node-state.ts'
 import {
+  alertWith,
   type ClusterFacts,
   hasAlert,
   knowsRegistry,
@@ -21,7 +22,7 @@ import { names } from './steps.ts'
 import { validatorOf } from './voting.ts'
 
 export function byCause(overview: Overview, cause: HealthReason['cause']): Found | false {
-  const reasonIn = ({ health }: NodeFacts) => health.find((one) => one.cause === cause)
+  const reasonIn = (node: NodeFacts) => alertWith(node, cause)
   const telling = nodesOf(overview.clusters).filter(reasonIn)
   const nodes = names(telling)
   return nodes.length > 0 && { subject: nodes.join(', '), nodes, detail: `${nodes[0]}: ${reasonIn(telling[0]!)!.why}` }
@@ -84,11 +85,8 @@ export function unlinkedMasters({ overview, lacksVotes }: InNetwork): Found | fa
 }
 
 /** Null: no control plane is missing. */
-export function waitingForControlPlane({
-  overview,
-  outcomes,
-  hasControlPlane,
-}: InNetwork): readonly ClusterId[] | null {
+export function waitingForControlPlane(place: InNetwork): readonly ClusterId[] | null {
+  const { overview, outcomes, hasControlPlane } = place
   if (hasControlPlane || overview.noControlPlane === true) return null
   const waiting = overview.clusters.filter((facts, at) =>
     knowsRegistry(facts)
@@ -109,8 +107,7 @@ export function lostLogs({ overview }: InNetwork): Found | false {
   if (!lacksLogs(overview)) return false
   const lost = votersOf(overview).filter(hasLostLog)
   const members = lost.map(({ cluster }) => cluster)
-  const ofFolder = (node: NodeFacts) =>
-    archiveGapOf(node) ?? node.health.find(({ cause }) => cause === 'rolled-forward')
+  const ofFolder = (node: NodeFacts) => alertWith(node, ...ARCHIVE_GAP) ?? alertWith(node, 'rolled-forward')
   const gaps = Map.groupBy(nodesOf(lost).filter(ofFolder), (node) => ofFolder(node)!.why)
   const detail = [...gaps].map(([why, gapped]) => `${names(gapped).join(', ')}: ${why}`).join('; ') || null
   return {

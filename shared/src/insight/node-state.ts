@@ -35,10 +35,7 @@ export function lags({ up, lag }: NodeFacts): boolean {
 
 /** Its lag then says nothing, because it does not know how far the others are. */
 export function isCutOff(cluster: ClusterFacts, node: NodeFacts): boolean {
-  return (
-    missesMaster(cluster, node) ||
-    node.health.some(({ code }) => ['not-following', 'no-quorum', 'cut-off'].includes(code))
-  )
+  return missesMaster(cluster, node) || hasAlert(node, 'not-following', 'no-quorum', 'cut-off')
 }
 
 /** Both run, and have no link. */

@@ -255,29 +255,19 @@ export function reachEachOther(a: NodeFacts, b: NodeFacts): boolean {
   return areLinked({ node: a.node, links: a.links ?? null }, { node: b.node, links: b.links ?? null })
 }
 
-export function hasAlert({ health }: NodeFacts, code: string): boolean {
-  return health.some((one) => one.code === code)
+export function hasAlert({ health }: NodeFacts, ...codes: readonly string[]): boolean {
+  return health.some(({ code }) => codes.includes(code))
+}
+
+export function alertWith({ health }: NodeFacts, ...causes: HealthReason['cause'][]): HealthReason | undefined {
+  return health.find(({ cause }) => causes.includes(cause))
 }
 
 export function sitesOf(nodes: readonly NodeFacts[]): readonly SiteId[] {
   return [...new Set(nodes.flatMap(({ site }) => site ?? []))].sort()
 }
 
-export type SeenNode = Pick<
-  NodeFacts,
-  | 'up'
-  | 'unheardMs'
-  | 'links'
-  | 'height'
-  | 'lag'
-  | 'obstacles'
-  | 'waits'
-  | 'engine'
-  | 'health'
-  | 'policyNumber'
-  | 'takeover'
-  | 'isLinking'
->
+export type SeenNode = Omit<NodeFacts, 'node' | 'site' | 'role' | 'priority' | 'apiAddress' | 'bar'>
 
 /** The facts that a registry has. @param see what the caller hears of each node */
 export function registryFacts(
@@ -309,19 +299,11 @@ export function registryFacts(
   }
 }
 
-export function hasNoOwnLog({ health }: NodeFacts): boolean {
-  return health.some(({ cause }) => cause === 'log-lost')
-}
-
-export function isRefused({ health }: NodeFacts): boolean {
-  return health.some(({ cause }) => cause === 'refused')
-}
-
 /** A control plane that refuses every node is not `controlPlaneUp`, and yet it runs and is reached. A single refused node may have the address of another one. */
 export function controlPlaneAnswers({ controlPlaneUp, clusters }: Overview): boolean {
   if (controlPlaneUp) return true
   const without = clusters.flatMap(({ nodes }) => nodes).filter((node) => hasAlert(node, 'authority-down'))
-  return without.length > 0 && without.every(isRefused)
+  return without.length > 0 && without.every((node) => alertWith(node, 'refused'))
 }
 
 /** The names whose condition holds. */

@@ -3,13 +3,22 @@
 import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { nodesOf, silentHolders } from './node-state.ts'
-import { type ClusterFacts, controlPlaneAnswers, hasAlert, type NodeFacts, type Overview } from './overview.ts'
+import {
+  alertWith,
+  type ClusterFacts,
+  controlPlaneAnswers,
+  hasAlert,
+  type NodeFacts,
+  type Overview,
+} from './overview.ts'
 import {
   act,
+  allSteps,
   CAN_STOP,
   decide,
   endEviction,
   FORK_PAGE,
+  isAct,
   names,
   operate,
   REBUILD,
@@ -21,10 +30,8 @@ import {
 
 export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
   // RC6: nobody has chosen a side yet.
-  const isForked = overview.clusters.some(({ nodes }) =>
-    nodes.some(({ health }) => health.some(({ cause }) => cause === 'fork')),
-  )
-  const rebuilds = [...plan.steps, ...plan.otherwise].some((step) => step.kind === 'run' && step.command === REBUILD)
+  const isForked = overview.clusters.some(({ nodes }) => nodes.some((node) => alertWith(node, 'fork')))
+  const rebuilds = allSteps(plan).some((step) => step.kind === 'run' && step.command === REBUILD)
   if (isForked && rebuilds) return remedy([FORK_PAGE])
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
   return withKeySource(first, overview)
@@ -32,8 +39,7 @@ export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
 
 /** The steps of a remedy that becomes the `otherwise` of another one. */
 export function asFallback(plan: Remedy, overview: Overview): readonly Step[] {
-  const { steps, otherwise } = withPrerequisites(plan, overview)
-  return [...steps, ...otherwise]
+  return allSteps(withPrerequisites(plan, overview))
 }
 
 /** What must be fixed before this step can work. Null: nothing. */
@@ -72,18 +78,12 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
 /** MJ1: a restored arbiter node whose key is newer than its backup starts only with the owner's notice, which it fetches from the control plane. */
 function withKeySource(plan: Remedy, overview: Overview): Remedy {
   const { clusters, noControlPlane } = overview
-  const started = plan.steps.flatMap((step) => (step.kind === 'act' && step.act === 'start' ? step.on : []))
+  const started = plan.steps.flatMap((step) => (isAct(step, 'start') ? step.on : []))
   const mayNeedIt = clusters.some(({ arbiters }) => arbiters?.some((node) => started.includes(node)))
   if (controlPlaneAnswers(overview) || noControlPlane === true || !mayNeedIt) return plan
-  if (plan.steps.some(startsControlPlane)) return plan
-  return remedy(plan.steps, [
-    act('start-control-plane', []),
-    ...plan.otherwise.filter((one) => !startsControlPlane(one)),
-  ])
-}
-
-function startsControlPlane(step: Step): boolean {
-  return step.kind === 'act' && step.act === 'start-control-plane'
+  if (plan.steps.some((step) => isAct(step, 'start-control-plane'))) return plan
+  const others = plan.otherwise.filter((step) => !isAct(step, 'start-control-plane'))
+  return remedy(plan.steps, [act('start-control-plane', []), ...others])
 }
 
 /** Null unless every node that could take the place of the master is barred, and one by an eviction. */

@@ -3,11 +3,10 @@
 import type { Act, Remedy, Step } from '../formats/remedy.ts'
 import { hasLostLog, nodesOf } from './node-state.ts'
 import {
+  alertWith,
   type ClusterFacts,
   controlPlaneAnswers,
   hasAlert,
-  hasNoOwnLog,
-  isRefused,
   type NodeFacts,
   type Overview,
 } from './overview.ts'
@@ -24,6 +23,14 @@ export const RESULTS_PAGE = decide('ledger/applications.md#if-results-differ')
 
 export function remedy(steps: readonly Step[], otherwise: readonly Step[] = []): Remedy {
   return { steps, otherwise }
+}
+
+export function allSteps({ steps, otherwise }: Remedy): readonly Step[] {
+  return [...steps, ...otherwise]
+}
+
+export function isAct(step: Step, ...acts: readonly Act[]): step is Extract<Step, { kind: 'act' }> {
+  return step.kind === 'act' && acts.includes(step.act)
 }
 
 export function act(act: Act, on: readonly string[], what?: string): Step {
@@ -67,7 +74,7 @@ export function rebuild(node: string, facts: ClusterFacts): readonly Step[] {
 
 /** The node has no log, and other nodes have the chain. Its cluster gets no master before the rebuild, so `can-stop` would never say yes. */
 export function hasNothingToLose(name: string, facts: ClusterFacts): boolean {
-  const isEmpty = (node: NodeFacts) => hasNoOwnLog(node) && hasAlert(node, 'differs-from-network')
+  const isEmpty = (node: NodeFacts) => alertWith(node, 'log-lost') && hasAlert(node, 'differs-from-network')
   return hasLostLog(facts) && !facts.recovering && facts.nodes.some((node) => node.node === name && isEmpty(node))
 }
 
@@ -122,8 +129,8 @@ export function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
 
 /** A control plane that any node reaches is well, so the fault is with the other nodes. */
 export function reachControlPlane(overview: Overview, nodes: readonly NodeFacts[]): Remedy {
-  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down') && !isRefused(node)))
-  const refused = names(nodes.filter(isRefused))
+  const refused = names(nodes.filter((node) => alertWith(node, 'refused')))
+  const cutOff = names(nodes.filter((node) => hasAlert(node, 'authority-down') && !refused.includes(node.node)))
   if (cutOff.length === 0 && refused.length > 0) return remedy([decide('reference/alerts.md', refused)])
   const setting = cutOff.length === 0 ? [] : [act('fix-setting', cutOff, 'authority.url'), act('restart', cutOff)]
   const network = act('fix-network', cutOff)

@@ -2,7 +2,7 @@
 
 import type { Step } from '../formats/remedy.ts'
 import { explains, needsOperator, type Problem } from './find-problems.ts'
-import { act } from './steps.ts'
+import { act, allSteps, isAct } from './steps.ts'
 
 /**
  * The first problem, then each further root cause with the steps that no earlier one has. Steps that can lose data hold only for the state in which they
@@ -14,10 +14,8 @@ export function toDo(problems: readonly Problem[]): readonly Problem[] {
   const roots = [first]
   const said = new Set(first.plan.steps.flatMap(keysOf))
   // A node that is to be fenced is not to be started.
-  for (const step of first.plan.steps) {
-    if (step.kind !== 'act' || step.act !== 'fence') continue
-    for (const key of [act('start', step.on), act('restart', step.on)].flatMap(keysOf)) said.add(key)
-  }
+  for (const { on } of first.plan.steps.filter((step) => isAct(step, 'fence')))
+    for (const key of [act('start', on), act('restart', on)].flatMap(keysOf)) said.add(key)
   for (const one of others) {
     if (one.repeats || !needsOperator(one) || roots.some((root) => explains(root, one))) continue
     const waits = isRisky(one.plan.steps)
@@ -29,24 +27,16 @@ export function toDo(problems: readonly Problem[]): readonly Problem[] {
 
 /** The ways to go on without lost nodes that the first problem does not name, each once. */
 export function lastResorts([first, ...others]: readonly Problem[]): readonly Problem[] {
-  const said = new Set([...(first?.plan.steps ?? []), ...(first?.plan.otherwise ?? [])].flatMap(keysOf))
-  return others.flatMap((one) => {
-    const all = [...one.plan.steps, ...one.plan.otherwise]
-    // What comes before it may be a choice for a person, so the steps stay whole.
-    const isNew =
-      one.broken &&
-      !one.repeats &&
-      isRisky(all) &&
-      unsaid(
-        all.filter(({ kind }) => kind === 'run'),
-        said,
-      ).length > 0
-    return isNew ? one : []
+  const said = new Set(first && allSteps(first.plan).flatMap(keysOf))
+  // What comes before a command may be a choice for a person, so the steps stay whole.
+  return others.filter(({ broken, repeats, plan }) => {
+    const commands = allSteps(plan).filter(({ kind }) => kind === 'run')
+    return broken && !repeats && isRisky(allSteps(plan)) && unsaid(commands, said).length > 0
   })
 }
 
 function isRisky(steps: readonly Step[]): boolean {
-  return steps.some((step) => step.kind === 'act' && (step.act === 'fence' || step.act === 'stop'))
+  return steps.some((step) => isAct(step, 'fence', 'stop'))
 }
 
 /** Adds them to `said`. */

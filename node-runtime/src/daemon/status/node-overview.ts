@@ -130,7 +130,7 @@ function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
     host.notices.revocations.names(config.cluster, node)
   const obstacles = namesOf({ revoked: election.revoked.has(node) || isListedRevoked, restarted, unelectable })
   const report = engine.reports().find((one) => one.node === node)
-  const told = takesChanges(links().protocolOf(node)) ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
+  const told = (links().protocolOf(node) ?? 0) >= POLICY_SINCE ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
   const policyNumber = isSelf ? (election.config.change?.sequence ?? 0) : told
   return {
     up,
@@ -141,10 +141,6 @@ function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
     engine: report,
     health: isSelf ? alerts.reasons() : [],
   }
-}
-
-function takesChanges(protocol: number | null): boolean {
-  return protocol !== null && protocol >= POLICY_SINCE
 }
 
 function linkedNodes(

@@ -80,13 +80,9 @@ function bareCluster(name: string, own: readonly Surveyed[], observers: readonly
     return { node: node as NodeId, role: node === master ? 'master' : 'follower', ...unseen, obstacles: [], health: [] }
   })
   const standing = observers.includes(name) ? 'observer' : 'voter'
-  const known = unknownCluster({
-    cluster: name,
-    policy: { ...POLICY_DEFAULTS, ...TIMING_PRESETS.lan },
-    standing,
-  } as never)
+  const policy = { ...POLICY_DEFAULTS, ...TIMING_PRESETS.lan }
   return {
-    ...known,
+    ...unknownCluster({ cluster: name, policy, standing } as never),
     source: 'outside',
     nodes,
     master: master ? { node: master, epoch: newest?.epoch ?? 0, since: null } : null,

@@ -15,6 +15,7 @@ import {
 import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import type { HealthReason } from '@baton/shared/formats/health'
 import { LINKING_MS, namesOf, type SeenNode, type Takeover } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
 import type { SeenCluster } from '../../authority-api.ts'
@@ -88,7 +89,6 @@ export class Sightings {
     const up = now - Math.max(itself, byOthers) < silentAfterMs(registry)
     const { height = null, lag = null } = this.#heights.get(node) ?? {}
     const engine = this.#engineOf(node)
-    const engineProblem = engine?.problem ?? null
     const obstacles = namesOf({
       revoked: registered?.revoked === true,
       expired: registered !== undefined && this.#clock.wallNow() >= registered.expiresAt,
@@ -99,20 +99,13 @@ export class Sightings {
     })
     const lastSign = Math.max(byOthers, hearing.reports.get(node)?.at ?? -Infinity, session?.at ?? hearing.startedAt)
     const report = freshReport(registry, hearing, node, now)
-    const health = [
-      ...(engineProblem !== null
-        ? [
-            {
-              code: engine?.kind === 'missing' ? 'engine-missing' : 'engine-behind',
-              why: engineProblem,
-              cause: engine?.cause,
-            },
-          ]
-        : []),
-      ...(isDeafStandby(registry, hearing, node, now)
-        ? [{ code: 'not-following', why: 'this node does not hear its master' }]
-        : []),
-    ]
+    const health: HealthReason[] = []
+    if (engine !== undefined && engine.problem !== null) {
+      const code = engine.kind === 'missing' ? 'engine-missing' : 'engine-behind'
+      health.push({ code, why: engine.problem, cause: engine.cause })
+    }
+    if (isDeafStandby(registry, hearing, node, now))
+      health.push({ code: 'not-following', why: 'this node does not hear its master' })
     // Nodes before 0.3.0 name no round trip, and never name their links.
     const told = report === null || (report.links ?? report.roundTripMs) === null ? {} : { links: report.links ?? null }
     const waits = reportedWait(registry, hearing, node, now) ?? undefined
