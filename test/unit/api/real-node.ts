@@ -143,7 +143,7 @@ export async function realNode() {
     takeover: () => undefined,
     greetings: new Greetings(node),
     engine: { reports: () => [] },
-    chain: { otherResults: () => [], movesUnreached: () => false },
+    chain: { otherResults: () => [], movesUnreached: () => false, isInDoubt: () => false },
     askToStop: async () => null,
     disks: { isStopped: () => false, isFull: () => false },
     operators,
