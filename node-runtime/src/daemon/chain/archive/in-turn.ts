@@ -6,16 +6,18 @@
 const SILENT_MS = 30_000
 const FOLDERS_AT_ONCE = 2
 
+export class NoAnswer extends Error {}
+
 const busy = new Set<string>()
 /** In their order, each with its folder. */
 const waiting = new Map<() => void, string>()
 
-/** A read whose time ends before its turn never begins. @throws Error after `withinMs`; what `read` throws */
+/** A read whose time ends before its turn never begins. @throws NoAnswer after `withinMs`; what `read` throws */
 export function inTurn<Result>(folder: string, read: () => Promise<Result>, withinMs = SILENT_MS): Promise<Result> {
   const { promise, resolve, reject } = Promise.withResolvers<Result>()
   const timer = setTimeout(() => {
     waiting.delete(begin)
-    reject(new Error('an archive folder does not answer'))
+    reject(new NoAnswer('an archive folder does not answer'))
   }, withinMs)
   function begin(): void {
     waiting.delete(begin)

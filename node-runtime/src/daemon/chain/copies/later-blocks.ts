@@ -73,7 +73,7 @@ export class LaterBlocks {
   /** After a clean stop. A stopped disk may be copied and put back, so only a folder that is known to fail shortens the next start. */
   noteStop(): void {
     const { config, clock, work } = this.#node
-    const failing = this.#found.flatMap(({ path, heights }) => (heights === null ? path : []))
+    const failing = this.#found.flatMap(({ path, hangs }) => (hangs ? path : []))
     if (config.archive && work.stuck().some((one) => one.work === 'archive')) failing.push(config.archive.folder)
     if (failing.length > 0 && this.#found.every(({ heights }) => (heights?.to ?? 0) <= this.#tip))
       noteCleanStop(config.dataFolder, { at: clock.wallNow(), failing })

@@ -18,7 +18,7 @@ import { usableAsides } from '../../store/set-aside.ts'
 import { ArchiveFolder, type ListedFile } from '../archive/archive-folder.ts'
 import { archiveTrust } from '../archive/archiver.ts'
 import { givenUpUnder } from '../archive/given-up.ts'
-import { inTurn } from '../archive/in-turn.ts'
+import { inTurn, NoAnswer } from '../archive/in-turn.ts'
 import { isInSeries, MANIFEST_FILE, seriesFolder } from '../retention/backup-note.ts'
 import { StoredCopy } from './stored-copy.ts'
 
@@ -26,6 +26,7 @@ export interface Found extends Copy {
   readonly path: string
   /** Its blocks contradict those of this node, and no continuation gives them up. */
   readonly isFork?: true
+  readonly hangs?: boolean
   /** Missing: nothing proves its blocks. */
   readonly source?: {
     readonly tokens: BlockMark['tokens']
@@ -60,7 +61,9 @@ export function whyEmpty({ foreign }: ArchiveFolder): string {
 export async function findLater(search: Search): Promise<readonly Found[]> {
   const { dataFolder } = search.config
   const asking = (kind: Copy['kind'], ask: typeof inArchive) => (path: string) =>
-    ask(search, path).catch((error: unknown) => [{ kind, path, heights: null, why: whyOf(error) }])
+    ask(search, path).catch((error: unknown) => [
+      { kind, path, heights: null, why: whyOf(error), hangs: error instanceof NoAnswer },
+    ])
   const found = await Promise.all([
     ...archivesOf(search.config).map(asking('archive', inArchive)),
     ...[seriesFolder(dataFolder) ?? []].flat().map(asking('backup', inSeries)),
