@@ -197,11 +197,26 @@ test('[SG14] a token that reports no count gets three unclear logins, whatever r
   const again = await tested({ module })
   expect([again.problem, logins()]).toEqual([expect.stringContaining('no clear answer to 3 of at most 3 logins'), 4])
   const data = join(folder, 'data')
-  expect(readdirSync(data).map((name) => readFileSync(join(data, name), 'utf8'))).toEqual(['?\n?\n?\n'])
+  const texts = readdirSync(data).map((name) => readFileSync(join(data, name), 'utf8'))
+  expect(texts).toEqual([expect.stringMatching(/^\["[^"]+","[^"]+","accepted"\]\n$/), '?\n?\n?\n'])
   set('pin', '161803')
   rmSync(join(data, 'wrong-pins'))
   await again.test()
   expect(again.problem).toBeNull()
+})
+
+test('[SG14] an unclear first login after a restart is repeated, but not that of a node which has never logged in', async () => {
+  const module = shimIn(folder)
+  async function problemAfterOutage() {
+    set('login', CKR.FUNCTION_FAILED)
+    const key = await tested({ module })
+    set('login', 0)
+    await testEvery(key, 15_001, 1)
+    return key.problem
+  }
+  expect(await problemAfterOutage()).toContain('no clear answer to 1 of at most 3 logins')
+  expect((await tested({ module })).problem).toBeNull()
+  expect(await problemAfterOutage()).toBeNull()
 })
 
 test.each(['result', 'flag'] as const)(

@@ -146,7 +146,8 @@ export class HsmKey {
       // A file that is being written again is empty for a moment.
       if (pin !== '' && pin !== this.#tried?.pin) {
         if (this.#tried !== null) this.#wrongPins.setUnclear(0)
-        this.#tried = { pin, isAccepted: false }
+        // The PIN that a process finds at its start is nearly always the one that has worked before.
+        this.#tried = { pin, isAccepted: this.#tried === null && this.#wrongPins.hasShown('accepted', object.module) }
       }
       const known = this.#wrongPins.read(pin)
       if (known.isWrong) return this.#fail(refused)
@@ -186,6 +187,7 @@ export class HsmKey {
     const answer = await login
     if (!('why' in answer)) {
       this.#wrongPins.setUnclear(0)
+      this.#wrongPins.noteShown('accepted', object.module)
       this.#tried.isAccepted = true
       this.#isLoggedIn = true
       return

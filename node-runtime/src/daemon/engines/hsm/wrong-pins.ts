@@ -12,8 +12,11 @@ const HASH_CHARACTERS = 4
 /** The line for a login without a clear answer. It says nothing of the PIN, which may be the right one. */
 const UNCLEAR = '?\n'
 
-/** How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. */
-type Sign = 'result' | 'flag'
+/**
+ * How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. `accepted`: it has
+ * accepted a PIN of this node. Which one is not kept, because any hash of a short PIN helps to guess it.
+ */
+type Sign = 'result' | 'flag' | 'accepted'
 
 export class WrongPins {
   readonly path: string
@@ -60,8 +63,17 @@ export class WrongPins {
 
   #change(path: string, change: (text: string) => string): void {
     try {
-      const text = change(this.#text(path))
-      this.#unwritten.set(path, text)
+      this.#unwritten.set(path, change(this.#text(path)))
+    } catch {
+      // `read` reports a file that cannot be read.
+    }
+    this.#write(path)
+  }
+
+  #write(path: string): void {
+    const text = this.#unwritten.get(path)
+    if (text === undefined) return
+    try {
       if (makeFolder(this.#dataFolder, 0o700)) giveToOwnerOfFolder(this.#dataFolder)
       replaceFile(path, text, true)
       giveToOwnerOfFolder(path)
@@ -72,6 +84,7 @@ export class WrongPins {
   }
 
   #text(path: string): string {
+    this.#write(path)
     return this.#unwritten.get(path) ?? (existsSync(path) ? readText(path) : '')
   }
 
