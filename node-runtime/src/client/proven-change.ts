@@ -3,7 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
-import { readRefusal } from '@baton/shared/formats/messages'
+import { reasonOf } from '@baton/shared/formats/messages'
 import { lacks, notProven } from '../api/open-header.ts'
 import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { BatonClient } from './baton-client.ts'
@@ -32,16 +32,17 @@ export async function executed(
   remedies: Readonly<Record<string, string>>,
 ): Promise<{ readonly transaction: Hash; readonly height: Height }> {
   // A node refuses at once what cannot succeed any more, and the ledger refuses the rest in a receipt.
-  const refused = (why: string) => {
-    const { refusal = '' } = readRefusal(why)
+  const refused = (why: string, refusal = '') => {
     const remedy = remedies[refusal] ?? 'see docs/ledger/ledger.md, "Refusals"'
     return new BatonError('TRANSACTION_REJECTED', `${why}. Nothing has changed`, { remedy, details: { refusal } })
   }
   const { id, bytes } = await client.sign(key, actions)
   const said = await client.submit(bytes).catch((error: unknown) => {
-    throw error instanceof BatonError && error.code === 'TRANSACTION_REJECTED' ? refused(error.message) : error
+    throw error instanceof BatonError && error.code === 'TRANSACTION_REJECTED'
+      ? refused(error.message, reasonOf(error).refusal)
+      : error
   })
-  if (!said.receipt.ok) throw refused(`${said.receipt.code}: ${said.receipt.why}`)
+  if (!said.receipt.ok) throw refused(`${said.receipt.code}: ${said.receipt.why}`, said.receipt.code)
   // Waits for the block that certifies the receipt.
   await client.provenQuery(`record/${record}`, { minHeight: said.height })
   const { receipt, height } = await client.provenTransaction(id).catch(lacks(`transaction ${id}`))

@@ -46,7 +46,7 @@ export function chainOf<Stands extends { readonly missing: readonly unknown[] }>
   const masters = top.filter(({ role }) => role === 'master')
   const telling = (masters.length === 0 ? top : masters).map(({ chain }) => chain!)
   if (telling.length === 0) return null
-  const ages = top.flatMap(({ chain }) => chain?.lastBlockMsAgo ?? [])
+  const ages = telling.flatMap(({ lastBlockMsAgo }) => lastBlockMsAgo ?? [])
   const lastBlockMsAgo = ages.length === 0 ? null : Math.max(0, Math.min(...ages))
   const stalled = telling.map(({ stands }) => stands).filter((stands) => stands !== null)
   // The one that misses the fewest members sees most.
