@@ -339,6 +339,21 @@ describe('writes', () => {
     expect(await outcomeAt(lacking, node.url)).toMatchObject({ ok: true })
   })
 
+  test('[API32, HI4] the fields of a refusal decide, whatever its text says', async () => {
+    const swallowing = await onSubmit((_, response) => response.destroy())
+    const doubt = 'EXPIRED: its last height was 9. It may have been executed'
+    const outcomeOf = async (why: string, details: object, ...before: string[]) => {
+      const rejecting = await onSubmit((_, response) => refuse(response, 409, 'TRANSACTION_REJECTED', why, details))
+      return (await clientOf([...before, rejecting])).call('execute', pay('fields')).catch(({ type }) => type)
+    }
+    expect([
+      await outcomeOf('no', { refusal: 'VERSION_CONFLICT' }, swallowing),
+      await outcomeOf(doubt, { refusal: 'EXPIRED' }),
+      await outcomeOf('VERSION_CONFLICT: no', { refusal: 'QUOTA_EXCEEDED' }, swallowing),
+      await outcomeOf('no', { refusal: 'EXPIRED', mayBeExecuted: true }),
+    ]).toEqual(['RefusedException', 'RefusedException', 'OutcomeUnknownException', 'OutcomeUnknownException'])
+  })
+
   test('[LM7] a node with a full disk is passed, and is named if no other node answers', async () => {
     const full = await onSubmit((_, response) => refuse(response, 507, 'STORAGE_FULL'))
     const down = await serving((_, response) => response.destroy())
@@ -382,6 +397,16 @@ describe('writes', () => {
     await client.call('execute', pay('silent'))
     await client.call('execute', pay('avoided'))
     expect([posts, others]).toEqual([2, 2])
+  })
+
+  test('[API9] a write returns from a silent node to one that is cut off', async () => {
+    let posts = 0
+    const cutOff = await serving((request, response) => {
+      if (request.url === '/master') response.writeHead(503).end('{"cutOff":true}')
+      else if (request.method !== 'POST' || posts++ > 0) void pass(request, response)
+    })
+    const client = await clientOf([cutOff, await serving(() => {})], { attemptMs: 600_000, retryForMs: 600_000 })
+    expect([await client.call('execute', pay('stranded')), posts]).toMatchObject([{ ok: true }, 2])
   })
 
   test('[API9] behind one address, a call leaves a silent node; a single slow node gets no transaction twice', async () => {

@@ -18,13 +18,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -45,15 +43,6 @@ public final class BatonClient implements AutoCloseable {
   private static final int HEIGHTS_AHEAD = 10_000;
   private static final int BLOCKS_MAX = 1_000;
   private static final long FACTS_MS = 10_000;
-  /** With any other code, another node may still take the transaction. */
-  private static final Set<String> REFUSALS =
-      Set.of("TRANSACTION_MALFORMED", "TRANSACTION_SIGNATURE", "TRANSACTION_NETWORK", "TRANSACTION_REJECTED", "BODY_TOO_LARGE");
-  /** API32: the node has found the transaction in no block, and such a cause never ends. A used quota or a frozen key may. */
-  private static final Pattern FINAL =
-      Pattern.compile("TRANSACTION_(MALFORMED|SIGNATURE): |BODY_TOO_LARGE: |TRANSACTION_REJECTED: \\S+: (EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT):");
-  /** HI4: a node says this of an expired transaction if it lacks the ids of earlier blocks. */
-  private static final Pattern MAY_BE_EXECUTED =
-      Pattern.compile("TRANSACTION_REJECTED: \\S+: EXPIRED: its last height was \\d+(, the next block has \\d+)?\\. It may have been executed");
 
   /** What is known of a transaction. */
   public enum State {
@@ -83,7 +72,8 @@ public final class BatonClient implements AutoCloseable {
     Trust trust = new Trust(genesis).with(given.notices, System.currentTimeMillis());
     check(trust.hasChanges(given.notices), "notices: a change of the members has no valid proof. Give all that members() has returned for this network");
     HttpClient http = Http.client(given.tls, given.proxy);
-    List<Node> all = given.nodes.stream().map(text -> urlOf(text, given.tls != null)).distinct().map(url -> new Node(url, http, given.token)).toList();
+    List<Node> all = given.nodes.stream().map(text -> urlOf(text, given.tls != null)).distinct()
+        .map(url -> new Node(url, http, given.token, genesis.suspectAfterMs)).toList();
     nodes = new Nodes(all, genesis, given.attemptMs, given.retryForMs);
     notices = new Notices(trust, nodes, Http.THREADS);
     sealedRecords = new SealedRecords(this, genesis.hash());
@@ -207,12 +197,13 @@ public final class BatonClient implements AutoCloseable {
           throw error;
         } catch (BatonException error) {
           if (attempt.wasRepeated) mayHaveArrived.set(true);
-          if (!REFUSALS.contains(error.code())) throw error;
-          if (MAY_BE_EXECUTED.matcher(error.getMessage()).lookingAt()) {
+          if (!Refusal.CODES.contains(error.code())) throw error;
+          Refusal refusal = Refusal.of(error);
+          if (refusal.mayBeExecuted()) {
             lacksIds.set(true);
             throw error;
           }
-          if (attempt.stale != null && !isFinal(error)) {
+          if (attempt.stale != null && !refusal.isFinal()) {
             throw new UnavailableException("STALE", "a node whose state may be stale refuses it. " + error.getMessage(), error);
           }
           throw new RefusedException(error.code(), error.getMessage().substring(error.code().length() + 2), error.details());
@@ -220,16 +211,12 @@ public final class BatonClient implements AutoCloseable {
       });
     } catch (BatonException error) {
       // An earlier attempt may have brought the transaction to a node that did not refuse it.
-      boolean isUnknown = error instanceof RefusedException ? mayHaveArrived.get() && !isFinal(error)
+      boolean isUnknown = error instanceof RefusedException ? mayHaveArrived.get() && !Refusal.of(error).isFinal()
           : mayHaveArrived.get() || error instanceof UnavailableException || lacksIds.get();
       throw isUnknown ? new OutcomeUnknownException(transaction, error) : error;
     }
     if (!receipt.ok()) throw new RefusedException(receipt);
     return receipt;
-  }
-
-  private static boolean isFinal(BatonException refusal) {
-    return FINAL.matcher(refusal.getMessage()).lookingAt();
   }
 
   /**

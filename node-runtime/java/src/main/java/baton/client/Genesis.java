@@ -2,6 +2,7 @@ package baton.client;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 
 /** The genesis document of a network: the one thing that a client trusts. Get it from your own organization, not from a node. */
 public final class Genesis {
@@ -10,6 +11,8 @@ public final class Genesis {
   final Value document;
   final long rules;
   final Members founders;
+  /** The shortest of the founders. */
+  final long suspectAfterMs;
   private final String network;
   private final String hash;
 
@@ -21,6 +24,7 @@ public final class Genesis {
     if (rules > KNOWN_RULES) throw new NotProvenException("version " + rules + " of the rules needs a newer library");
     hash = Bytes.hash(Cbor.encode(document.plain()));
     founders = Members.founding(document, hash);
+    suspectAfterMs = Collections.min(document.get("clusters").list(Members.MOST, one -> one.get("policy").get("suspectAfterMs").count()));
   }
 
   /**

@@ -38,6 +38,10 @@ final class Node {
   private static final Pattern TOKEN = Pattern.compile("[!-~]+");
   private static final long PROBE_AGAIN_MS = 500;
   private static final long PROBE_MS_MAX = 2_000;
+  private static final long PROBE_MS_MIN = 250;
+  private static final long LATE_MS_MIN = 100;
+  private static final long MEASURE_AGAIN_MS = 4_000;
+  private static final long UNKNOWN_MS = 250;
 
   record Answer(int status, HttpHeaders headers, byte[] body) {
     Answer {
@@ -58,21 +62,27 @@ final class Node {
   final String url;
   private final HttpClient http;
   private final Supplier<String> token;
+  private final long suspectAfterMs;
   /** No call that waits here can expect an answer soon. */
   private boolean isLost;
+  /** It has said so itself, and keeps a write until its cluster has a master again. */
+  private boolean isCutOff;
+  private boolean hasAnswered;
   private boolean hasFailed;
   private boolean isProbing;
   private int failures;
   private long heardAt = now();
   private long probeDueAt = heardAt;
-  private long usualMs = 250;
-  private long fastestMs = 250;
+  private long measureDueAt = heardAt;
+  private long usualMs = UNKNOWN_MS;
+  private long fastestMs = UNKNOWN_MS;
   final SharedAddress shared = new SharedAddress(this);
 
-  Node(String url, HttpClient http, Supplier<String> token) {
+  Node(String url, HttpClient http, Supplier<String> token, long suspectAfterMs) {
     this.url = url;
     this.http = http;
     this.token = token;
+    this.suspectAfterMs = suspectAfterMs;
   }
 
   /** Monotonic, in milliseconds. */
@@ -121,10 +131,11 @@ final class Node {
     return answer;
   }
 
-  private synchronized Answer heard(Answer answer, long tookMs, boolean isCall) {
+  synchronized Answer heard(Answer answer, long tookMs, boolean isCall) {
     shared.answeredBy(answer.headers().firstValue("x-baton-node").orElse(""));
     heardAt = now();
-    fastestMs = Math.min(fastestMs, tookMs);
+    fastestMs = Math.min(hasAnswered ? fastestMs : UNKNOWN_MS, tookMs);
+    hasAnswered = true;
     // The time of an answer that ends a silence says nothing about the next one.
     if (isCall && !isLost) usualMs = (7 * usualMs + tookMs) / 8;
     return answer;
@@ -176,6 +187,10 @@ final class Node {
     return isLost;
   }
 
+  synchronized boolean isCutOff() {
+    return isCutOff;
+  }
+
   synchronized boolean isAvoided() {
     return isLost || hasFailed;
   }
@@ -192,7 +207,37 @@ final class Node {
 
   /** Called again and again by a call that waits for this node. */
   synchronized void watch(long sentAt) {
-    if (now() - Math.max(sentAt, heardAt) >= within(2 * usualMs, 100)) probe(within(4 * fastestMs, 250));
+    if (now() - Math.max(sentAt, heardAt) >= lateMs()) probe(probeMs());
+    else if (hasAnswered && probeMs() > PROBE_MS_MIN && now() >= measureDueAt) {
+      // A write waits for its block, so only a probe shows how near the node is.
+      measureDueAt = now() + MEASURE_AGAIN_MS;
+      send("/master", null, PROBE_MS_MAX);
+    }
+  }
+
+  /** A client should not be slower to doubt a master than its standby is. */
+  synchronized long lateMs() {
+    return within(Math.min(2 * usualMs, suspectAfterMs + 2 * fastestMs), LATE_MS_MIN);
+  }
+
+  synchronized long probeMs() {
+    return within(4 * fastestMs, PROBE_MS_MIN);
+  }
+
+  /** This node gets a call in place of that one. It may be the silent master, and the times for an unknown node are longer than a failover. */
+  void standsInFor(Node other) {
+    long usual;
+    long fastest;
+    synchronized (other) {
+      if (!other.hasAnswered) return;
+      usual = other.usualMs;
+      fastest = other.fastestMs;
+    }
+    synchronized (this) {
+      if (hasAnswered) return;
+      usualMs = usual;
+      fastestMs = fastest;
+    }
   }
 
   /** No call goes to a node that is avoided, so nothing else would tell that it is back. */
@@ -215,16 +260,14 @@ final class Node {
   private synchronized void probed(long sentAt, Answer answer) {
     isProbing = false;
     probeDueAt = now() + PROBE_AGAIN_MS;
-    isLost = answer == null ? heardAt <= sentAt : isCutOff(answer);
-    if (answer != null && answer.stale() == null) hasFailed = false;
-  }
-
-  private static boolean isCutOff(Answer answer) {
+    isCutOff = false;
     try {
-      return Boolean.TRUE.equals(Json.parse(answer.body).get("cutOff").plain());
+      if (answer != null) isCutOff = Boolean.TRUE.equals(Json.parse(answer.body).get("cutOff").plain());
+      isLost = answer == null ? heardAt <= sentAt : isCutOff;
     } catch (NotProvenException ofProxy) {
-      return answer.status >= 500;
+      isLost = answer.status >= 500;
     }
+    if (answer != null && answer.stale() == null) hasFailed = false;
   }
 
   /** Collects a body up to a limit. */

@@ -65,10 +65,11 @@ final class Nodes {
     return heights.stream().mapToLong(CompletableFuture::join).max().orElse(0);
   }
 
-  /** The first that is not avoided; otherwise the first. */
+  /** The first that is not avoided; otherwise one that is only cut off; otherwise the first. */
   static Node best(List<Node> nodes) {
     nodes.forEach(Node::askIfBack);
-    return nodes.stream().filter(node -> !node.isAvoided()).findFirst().orElse(nodes.get(0));
+    return nodes.stream().filter(node -> !node.isAvoided()).findFirst()
+        .or(() -> nodes.stream().filter(Node::isCutOff).findFirst()).orElse(nodes.get(0));
   }
 
   /**
@@ -84,6 +85,7 @@ final class Nodes {
       for (var left = new ArrayList<>(able); !left.isEmpty() && (isFirst || Node.now() < deadline); isFirst = false) {
         Node node = best(left);
         left.remove(node);
+        all.stream().filter(Node::isLost).forEach(node::standsInFor);
         if (node.isLost() && isNotFound(refusals)) continue;
         boolean takesStale = stale == Stale.LAST_RESORT && (round > 0 || all.size() == 1);
         try {
@@ -204,7 +206,13 @@ final class Nodes {
       pause(NEXT_BLOCK_PAUSE_MS);
     }
 
-    /** Leaves a node that is lost as soon as another one is well. */
+    /** A write also goes from a silent node to one that is cut off, which may be the next master. */
+    private boolean hasBetter(boolean isWrite) {
+      Node other = best(all);
+      return !other.isAvoided() || isWrite && other.isCutOff() && !node.isCutOff();
+    }
+
+    /** Leaves a node that is lost as soon as another one is better. */
     private Node.Answer exchange(String path, byte[] body) {
       throwIfStopped();
       long sentAt = Node.now();
@@ -217,7 +225,7 @@ final class Nodes {
             throwIfStopped();
             if (all.size() > 1) node.watch(sentAt);
             wasRepeated |= request.repeatIfLate(all.size() == 1);
-            if (node.isLost() && !best(all).isAvoided()) throw node.unreachable("it is silent or cut off", null);
+            if (node.isLost() && hasBetter(body != null)) throw node.unreachable("it is silent or cut off", null);
           } catch (InterruptedException error) {
             Thread.currentThread().interrupt();
             throwIfStopped();
