@@ -134,6 +134,24 @@ test('[DG2] a poll asks a node once, and for its other answers only after a chan
   expect((await poll(lost, 14, true)).requests).toBe(4)
 })
 
+test('[DG2] a poll asks a node that stays silent once, also if it is both given and named', async () => {
+  let requests = 0
+  const silent = await serve(({ socket }) => {
+    requests += 1
+    socket.destroy()
+  })
+  const masters = { masters: [], nodes: [{ cluster: 'c1', node: 'c1-n2', apiAddress: silent }] }
+  const address = await serve(({ url }, response) =>
+    response.end(url === '/v1/masters' ? JSON.stringify(masters) : answerOf('c1-n1', overviewOf(), url)),
+  )
+  const sources = new Sources({ authorityUrl: null, tokens: [], urls: [address, silent], credentials: {} })
+  onTestFinished(() => sources.close())
+  await sources.look()
+  await expect.poll(() => requests).toBe(4)
+  await sources.look()
+  expect(requests).toBe(5)
+})
+
 test('the page comes with a strict content security policy', async () => {
   const { headers } = await ask('/console/', undefined, { authorization: '' })
   expect(headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';.*frame-ancestors 'none'/)

@@ -84,10 +84,11 @@ export async function askAt(url: string, endpoint: Endpoint, last?: Told): Promi
   }
   const began = performance.now()
   try {
-    const seen = endpoint
-      .request({ method: 'GET', path: '/v1/overview', onSaid })
-      .then((answer) => inert(overviewSchema.safeParse(answer).data ?? null))
-    const same = last?.answer?.overview ? withFigures(last.answer, await seen) : null
+    const seen = endpoint.request({ method: 'GET', path: '/v1/overview', onSaid }).then(
+      (answer) => inert(overviewSchema.safeParse(answer).data ?? null),
+      (error) => (error.code === 'UNREACHABLE' ? Promise.reject(error) : null),
+    )
+    const same = last === undefined ? null : withFigures(last.answer, await seen)
     if (same !== null) return { ...last!, answer: { ...same, stale } }
     const [status, health, nodes, overview] = await Promise.all([
       endpoint.request({ method: 'GET', path: '/v1/status', field: 'node' }) as Promise<NodeStatus>,
@@ -112,8 +113,8 @@ export async function askAt(url: string, endpoint: Endpoint, last?: Told): Promi
 }
 
 /** The earlier answer with the heights and times of this overview. Null: more has changed, or the chain has stalled, and then the results in a status count. */
-function withFigures(last: Answer, overview: Overview | null): Answer | null {
-  if (overview?.chain?.stands !== false || shapeOf(overview) !== shapeOf(last.overview!)) return null
+function withFigures(last: Answer | null, overview: Overview | null): Answer | null {
+  if (!last?.overview || overview?.chain?.stands !== false || shapeOf(overview) !== shapeOf(last.overview)) return null
   const { engine } = overview.clusters.flatMap(({ nodes }) => nodes).find(({ node }) => node === overview.node) ?? {}
   const status = { ...last.status, height: overview.chain.height as Height, resultHash: null, engine }
   return { ...last, overview, status }

@@ -235,6 +235,7 @@ export class Surveyor {
     // A node may get the token later, when a given one names it.
     const key = `${url} ${this.token.for(url) !== undefined}`
     const line = this.#lines.get(key) ?? { endpoint: endpointOf(url, this.token, this.#credentials.tls), turn: 0 }
+    if (line.turn === this.#turn && line.last?.answer === null) return line.last
     line.turn = this.#turn
     this.#lines.set(key, line)
     const { last } = line
