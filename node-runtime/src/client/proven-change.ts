@@ -33,7 +33,7 @@ export async function executed(
 ): Promise<{ readonly transaction: Hash; readonly height: Height }> {
   // A node refuses at once what cannot succeed any more, and the ledger refuses the rest in a receipt.
   const refused = (why: string, refusal = '') => {
-    const remedy = remedies[refusal] ?? 'see docs/ledger/ledger.md, "Refusals"'
+    const remedy = Object.hasOwn(remedies, refusal) ? remedies[refusal]! : 'see docs/ledger/ledger.md, "Refusals"'
     return new BatonError('TRANSACTION_REJECTED', `${why}. Nothing has changed`, { remedy, details: { refusal } })
   }
   const { id, bytes } = await client.sign(key, actions)
