@@ -31,7 +31,7 @@ export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 const RARE = files(
   'unit/adapters/peer-links/silence',
   'unit/adapters/sqlite/power-cuts.property',
-  'unit/application/processes',
+  'unit/application/{bounded,processes}',
   'unit/backup/folders',
   'unit/checks/{full,keys}',
   'unit/client/silent-node',
@@ -39,6 +39,8 @@ const RARE = files(
   'unit/cli/init.property',
   'unit/daemon/{certificate-watch,snapshots/past-blocks}',
   'unit/drill/report',
+  'unit/engines/exec-engine',
+  'unit/relay/paths',
   'unit/cli/{majority-network,operators,other-parties,owner-rotate-offline,proving,rules,submit}',
   'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
