@@ -198,14 +198,14 @@ test('[SG14] a token that reports no count gets three unclear logins, whatever r
   expect([again.problem, logins()]).toEqual([expect.stringContaining('no clear answer to 3 of at most 3 logins'), 4])
   const data = join(folder, 'data')
   const texts = readdirSync(data).map((name) => readFileSync(join(data, name), 'utf8'))
-  expect(texts).toEqual([expect.stringMatching(/^\["[^"]+","[^"]+","accepted"\]\n$/), '?\n?\n?\n'])
+  expect(texts).toEqual([expect.stringMatching(/^\["[^"]+","[^"]+","accepted \d+ [\d.]+"\]\n$/), '?\n?\n?\n'])
   set('pin', '161803')
   rmSync(join(data, 'wrong-pins'))
   await again.test()
   expect(again.problem).toBeNull()
 })
 
-test('[SG14] an unclear first login after a restart is repeated, but not that of a node which has never logged in', async () => {
+test('[SG14] an unclear first login after a restart is repeated, but only with a PIN file that has worked', async () => {
   const module = shimIn(folder)
   async function problemAfterOutage() {
     set('login', CKR.FUNCTION_FAILED)
@@ -217,6 +217,16 @@ test('[SG14] an unclear first login after a restart is repeated, but not that of
   expect(await problemAfterOutage()).toContain('no clear answer to 1 of at most 3 logins')
   expect((await tested({ module })).problem).toBeNull()
   expect(await problemAfterOutage()).toBeNull()
+  set('pin', PIN)
+  expect(await problemAfterOutage()).toContain('no clear answer to 1 of at most 3 logins')
+})
+
+test('[SG14] a refusal of the length of a PIN does not show how the token answers a wrong one', async () => {
+  const module = shimIn(folder)
+  set('flags', 4)
+  set('login', 0xa2)
+  const key = await tested({ module })
+  expect([key.problem, key.mayMistakeOutage]).toEqual([expect.stringContaining('Baton tries a PIN once'), true])
 })
 
 test.each(['result', 'flag'] as const)(

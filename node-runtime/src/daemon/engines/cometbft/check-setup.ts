@@ -88,7 +88,7 @@ export async function checkHsm(
     `the HSM token ${hsm.token} signs at most ${longest} bytes: with longer vote extensions, the validator cannot precommit`
   const unseen =
     key.mayMistakeOutage &&
-    `Baton has never seen the HSM token ${hsm.token} refuse a PIN, so it cannot tell failing logins from a wrong PIN, and then waits for minutes. If the token allows several wrong PINs, run this check once with a wrong one in ${hsm.pinFile}, and then with the right one`
+    `Baton has never seen the HSM token ${hsm.token} refuse a PIN, so it cannot tell failing logins from a wrong PIN, and then waits for minutes. If the token allows several wrong PINs, run this check once with a wrong one of the same length in ${hsm.pinFile}. Then delete wrong-pins in the data folder, and run it with the right one`
   if (problem === null) return [slowness, tooShort, unseen].filter((one) => typeof one === 'string')
   throw new BatonError('CONFIG_INVALID', problem, { remedy: 'see docs/validator/hsm.md' })
 }

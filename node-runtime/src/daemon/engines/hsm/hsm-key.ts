@@ -1,6 +1,7 @@
 /** SG14: the validator's key in an HSM. Signs through a child process, and knows whether the token works. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
+import { statSync } from 'node:fs'
 import { pauseAfter } from '@baton/shared/base/backoff'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { scriptBeside } from '../../../platform/program/script-beside.ts'
@@ -141,13 +142,15 @@ export class HsmKey {
     const refused = `has not accepted the PIN in ${pinFile}. Baton tries a PIN once: correct the file, or delete ${this.#wrongPins.path} to try it again`
     let pin: string
     let unclear: number
+    let accepted: `accepted ${string}`
     try {
+      const { ino, mtimeMs } = statSync(pinFile)
+      accepted = `accepted ${ino} ${mtimeMs}`
       pin = readText(pinFile).replace(/\r?\n$/, '')
       // A file that is being written again is empty for a moment.
       if (pin !== '' && pin !== this.#tried?.pin) {
         if (this.#tried !== null) this.#wrongPins.setUnclear(0)
-        // The PIN that a process finds at its start is nearly always the one that has worked before.
-        this.#tried = { pin, isAccepted: this.#tried === null && this.#wrongPins.hasShown('accepted', object.module) }
+        this.#tried = { pin, isAccepted: this.#wrongPins.hasShown(accepted, object.module) }
       }
       const known = this.#wrongPins.read(pin)
       if (known.isWrong) return this.#fail(refused)
@@ -187,22 +190,21 @@ export class HsmKey {
     const answer = await login
     if (!('why' in answer)) {
       this.#wrongPins.setUnclear(0)
-      this.#wrongPins.noteShown('accepted', object.module)
+      this.#wrongPins.noteShown(accepted, object.module)
       this.#tried.isAccepted = true
       this.#isLoggedIn = true
       return
     }
-    if (answer.pin === 'wrong') {
-      this.#wrongPins.add(pin)
-      this.#wrongPins.noteShown('result', object.module)
-    }
+    const isRefused = answer.pin === 'wrong' || answer.pin === 'malformed'
+    if (isRefused) this.#wrongPins.add(pin)
+    if (answer.pin === 'wrong') this.#wrongPins.noteShown('result', object.module)
     // The flag is the better witness, because it also shows a refusal that was lost on its way.
     const isOutage = !showsCount && this.#wrongPins.hasShown('result', object.module)
     const isUnclear = answer.pin === 'unanswered' || (answer.pin === 'unknown' && !isOutage)
     const pauseMs = (this.#tried.isAccepted && UNCLEAR.pausesMs[unclear]) || Number.POSITIVE_INFINITY
     if (isUnclear) this.#retry = { at: performance.now() + pauseMs, wasAway: answer.isAway === true }
     else this.#wrongPins.setUnclear(unclear)
-    this.#fail(answer.pin === 'wrong' ? `${refused} (it ${answer.why})` : answer.why)
+    this.#fail(isRefused ? `${refused} (it ${answer.why})` : answer.why)
   }
 
   /** Why the token gets no PIN now, after so many unclear logins; null if it gets one. */

@@ -17,7 +17,7 @@ export interface Session {
 
 /** The token has not accepted the PIN. It may be unknown whether it has counted a wrong one. */
 export class LoginFailure extends Error {
-  pin: 'wrong' | 'unknown' = 'unknown'
+  pin: 'wrong' | 'malformed' | 'unknown' = 'unknown'
 }
 
 /** The position of each function in `CK_FUNCTION_LIST`, and its parameters: `n` is a number, `p` a pointer. */
@@ -42,7 +42,8 @@ const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION, CKF_LOGIN_REQUIRED, CKA_ID] = [2, 
 /** The layout of `CK_TOKEN_INFO`, and its flags about the user's PIN. */
 const TOKEN_INFO = { bytes: 256, token: [0, 32], model: [64, 80], serial: [80, 96], flagsAt: 96 } as const
 const PIN_FLAGS = { countLow: 0x10000, finalTry: 0x20000, locked: 0x40000 } as const
-const WRONG_PIN = [0xa0, 0xa1, 0xa2]
+/** A library can refuse the characters or the length of a PIN without comparing it. */
+const WRONG_PIN: Readonly<Record<number, LoginFailure['pin']>> = { 160: 'wrong', 161: 'malformed', 162: 'malformed' }
 /** These results of a login are about the memory, the device or the session, and not about the PIN. */
 const TOKEN_AWAY = [0x02, 0x30, 0x31, 0x32, 0xb0, 0xb1, 0xb3, 0xe0]
 /** The results by which a working token turns down a request before a login: no such function, key or operation, or no user. */
@@ -164,7 +165,7 @@ function functionsOf(koffi: Koffi, module: string) {
     if (result === 0) return
     const why = `fails in ${name} with ${RESULTS[result] ?? `0x${result.toString(16)}`}`
     if (name !== 'C_Login' || TOKEN_AWAY.includes(result)) throw new Error(why)
-    const pin = WRONG_PIN.includes(result) ? 'wrong' : 'unknown'
+    const pin = WRONG_PIN[result] ?? 'unknown'
     throw Object.assign(new LoginFailure(why), { pin })
   }
   return { call, resultOf }

@@ -14,9 +14,9 @@ const UNCLEAR = '?\n'
 
 /**
  * How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. `accepted`: it has
- * accepted a PIN of this node. Which one is not kept, because any hash of a short PIN helps to guess it.
+ * accepted the PIN in the file with this inode and date. A hash would help to guess a short PIN.
  */
-type Sign = 'result' | 'flag' | 'accepted'
+type Sign = 'result' | 'flag' | `accepted ${string}`
 
 export class WrongPins {
   readonly path: string
