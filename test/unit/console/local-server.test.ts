@@ -114,7 +114,7 @@ test('[DG2] a poll asks a node once, and for its other answers only after a chan
   let [overview, paths] = [overviewOf(), [] as string[]]
   const address = await serve((request, response) => {
     paths.push(request.url!)
-    response.end(answerOf('c1-n1', overview, request.url))
+    response.end(answerOf('c1-n1', request.url === '/health' ? overviewOf() : overview, request.url))
   })
   const sources = new Sources({ authorityUrl: null, tokens: [], urls: [address], credentials: {} })
   onTestFinished(() => sources.close())
@@ -132,6 +132,9 @@ test('[DG2] a poll asks a node once, and for its other answers only after a chan
   expect((await poll(lost, 13)).requests).toBe(4)
   expect((await poll(lost, 14)).requests).toBe(1)
   expect((await poll(lost, 14, true)).requests).toBe(4)
+  // Here `/health` lacks the alert, as if that had begun between the two answers.
+  const alerted = { 'c1-n1': { health: [{ code: 'disk-fills', why: 'why' }] } }
+  for (const height of [15, 16]) expect((await poll(alerted, height)).requests).toBe(4)
 })
 
 test('[DG2] a poll asks a node that stays silent once, also if it is both given and named', async () => {

@@ -115,7 +115,12 @@ export async function askAt(url: string, endpoint: Endpoint, last?: Told): Promi
 /** The earlier answer with the heights and times of this overview. Null: more has changed, or the chain has stalled, and then the results in a status count. */
 function withFigures(last: Answer | null, overview: Overview | null): Answer | null {
   if (!last?.overview || overview?.chain?.stands !== false || shapeOf(overview) !== shapeOf(last.overview)) return null
-  const { engine } = overview.clusters.flatMap(({ nodes }) => nodes).find(({ node }) => node === overview.node) ?? {}
+  const own = overview.clusters.flatMap(({ nodes }) => nodes).find(({ node }) => node === overview.node)
+  const { engine, health = [] } = own ?? {}
+  // An alert may have begun or ended between the two earlier answers.
+  const codes = (alerts: readonly { readonly code: string }[]) =>
+    [...new Set(alerts.map(({ code }) => code))].sort().join()
+  if (codes(health) !== codes([...last.health.reasons, ...(last.health.warnings ?? [])])) return null
   const status = { ...last.status, height: overview.chain.height as Height, resultHash: null, engine }
   return { ...last, overview, status }
 }
