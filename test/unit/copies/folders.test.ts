@@ -1,5 +1,5 @@
 /** What Baton makes of the folders that it is told about. */
-import { cpSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import files from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
@@ -9,7 +9,12 @@ import { requireOwnArchive } from '../../../node-runtime/src/daemon/chain/archiv
 import { findLater } from '../../../node-runtime/src/daemon/chain/copies/places.ts'
 import { MANIFEST_FILE, SERIES_FILE } from '../../../node-runtime/src/daemon/chain/retention/backup-note.ts'
 import { backUpControlPlane } from '../../../node-runtime/src/operator/control-plane/backup.ts'
-import { DATABASES, freezeIfBackup } from '../../../node-runtime/src/operator/control-plane/copies.ts'
+import {
+  DATABASES,
+  freezeIfBackup,
+  markOriginal,
+  ORIGINAL_FILE,
+} from '../../../node-runtime/src/operator/control-plane/copies.ts'
 import { LOCK_FILE } from '../../../node-runtime/src/platform/files/folder-lock.ts'
 import { unmountedAbove } from '../../../node-runtime/src/platform/files/unmounted.ts'
 import { freshFolder } from '../retention/long-chain.ts'
@@ -118,4 +123,14 @@ test('[RG8] a copy of the folder of a control plane is frozen once, and the fold
   restored.exec(`UPDATE cluster SET registered = '{"frozen":null}'`)
   freezeIfBackup(copy)
   expect(isFrozen(copy)).toBe(false)
+})
+
+test('[RG8] a copy of a control plane is frozen also if it is written over the files of its folder', () => {
+  const data = controlPlane(LOCK_FILE)
+  freezeIfBackup(data)
+  const copied = readFileSync(join(data, ORIGINAL_FILE))
+  while (copied.equals(readFileSync(join(data, ORIGINAL_FILE)))) markOriginal(data)
+  writeFileSync(join(data, ORIGINAL_FILE), copied)
+  freezeIfBackup(data)
+  expect(isFrozen(data)).toBe(true)
 })

@@ -1,6 +1,6 @@
 /** RG8: a copy of a control plane knows that it is one. Its registries are frozen, so they grant nothing until they are restored. */
 
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
@@ -27,17 +27,24 @@ export function freezeIfBackup(data: string): void {
   const [folder, original] = [join(data, DATABASES), join(data, ORIGINAL_FILE)]
   try {
     const noted = existsSync(original) ? readFileSync(original, 'utf8') : ''
-    if (noted !== '' && noted === identityOf(original)) return
     const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : []
     // Such a backup lacks what every control plane leaves in its folder: the lock, the log, or journals.
     const hasRun =
       [LOCK_FILE, 'workerd.log'].some((name) => existsSync(join(data, name))) ||
       names.some((name) => name.endsWith('-wal'))
-    if (noted !== '' || !hasRun) for (const name of names) if (name.endsWith('.sqlite')) freezeCopy(join(folder, name))
+    const isCopy = noted === '' ? !hasRun : noted !== identityOf(original)
+    if (isCopy) for (const name of names) if (name.endsWith('.sqlite')) freezeCopy(join(folder, name))
   } catch (error) {
     throw storageError(error, data, 'mark it as a backup')
   }
+  markOriginal(data)
+}
+
+/** At each start and stop, so that an earlier copy shows also when it is written over the folder. */
+export function markOriginal(data: string): void {
+  const original = join(data, ORIGINAL_FILE)
   try {
+    rmSync(original, { force: true })
     writeFileSync(original, '', { mode: 0o600 })
     writeFileSync(original, identityOf(original))
   } catch {

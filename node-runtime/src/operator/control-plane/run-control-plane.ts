@@ -12,7 +12,7 @@ import { USER_AGENT } from '../../platform/program/version.ts'
 import { formatAddress } from '../../platform/sockets/address.ts'
 import { entranceFiles } from '../../platform/sockets/open-files.ts'
 import { bundledWorker } from './bundled-worker.ts'
-import { DATABASES, freezeIfBackup } from './copies.ts'
+import { DATABASES, freezeIfBackup, markOriginal } from './copies.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { type EntranceOptions, openEntrance } from './entrance.ts'
 import { endLeftOver, noteWorkerd } from './left-over.ts'
@@ -128,6 +128,7 @@ async function openTo(options: ControlPlaneOptions, log: Log, { lock, workerd, d
       server.closeAllConnections()
       await stopStep('workerd', STOP_MS_MAX, log, workerd.stop)
       disk.stop()
+      markOriginal(options.data)
       lock.release()
     }
     const failed = new Promise<void>((resolve) => void workerd.ended.then(() => stopping || resolve()))
