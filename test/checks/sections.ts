@@ -184,6 +184,7 @@ function fullParts(): readonly Part[] {
           'dropping-peer',
           'snapshots',
           'old-plane',
+          'wrong-beside-archive',
         ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),
         `${SOAK} --seed ${SEED}`,
         `${SOAK} --seed ${SEED} --validator --lines 8`,

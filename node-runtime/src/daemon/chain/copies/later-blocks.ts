@@ -194,6 +194,12 @@ export class LaterBlocks {
     const reach = reachable(this.#tip, listed)
     const [stuck] = givenUpAfter(reach, listed)?.places ?? []
     if (stuck === undefined || (stuck.why === undefined && this.#copies.peersAhead.length > 0)) return []
+    // Blocks that a running node of this cluster has executed are not at stake, whatever keeps this one from them.
+    const { election, peers } = this.#node.state()
+    const heights = [...election.peers].map(
+      ([node, { heartbeat }]) => (peers.links.has(node) && heartbeat?.height) || 0,
+    )
+    if (stuck.heights !== null && Math.max(0, ...heights) >= stuck.heights.to) return []
     const what = describeCopy({ ...stuck, why: stuck.why ?? `it has no file with block ${reach + 1}` })
     const why = `${what}. Fix that and restart the node, before the blocks after ${reach} are given up`
     return [{ code: 'archive-gap', why, cause: stuck.heights === null ? 'archive-empty' : 'archive-unexecuted' }]
