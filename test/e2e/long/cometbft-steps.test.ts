@@ -61,6 +61,8 @@ test.each([
       for (const { node, folder } of nodes) {
         const port = await lineTo(Number(peerPortOf(other)), join(folder, 'muted'))
         chain.configure(chain.home(node), { persistent_peers: `${nodeIdOf(other)}@127.0.0.1:${port}` })
+        // All prevotes then reach the successor's daemon before it asks for its own.
+        if (key === 'a key file') chain.configure(chain.home(node), { timeout_propose: '5s' })
       }
     })
     const { network, chain } = hosts

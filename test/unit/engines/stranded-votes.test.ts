@@ -86,3 +86,36 @@ test('[SG15] a vote that could not be signed again is tried again only after 5 s
   }
   expect(counts).toEqual([0, 1, 1, 1, 2])
 })
+
+test.each([
+  ['has more than two thirds of the prevotes in its own step', {}, 1],
+  ['has only two thirds', { power: 2 }, 0],
+  ['still waits for the proposal', { step: 3 }, 0],
+  ['counts the prevotes', { step: 5 }, 0],
+  ['belongs to a standby', { isMaster: false }, 0],
+])(
+  '[SG15] a precommit for no block goes only to a daemon that would never ask: one that %s',
+  async (_, given, count) => {
+    const { power, step, isMaster } = { power: 3, step: 4, isMaster: true, ...given }
+    const bytes = recorded('prevote')
+    const { request: prevote } = readAsk(bytes) as SignAsk
+    const { height, round } = prevote
+    const votes = { round, prevotes: ['Vote{0:AB '], precommits: [], prevotes_bit_array: `BA{3:xxx} ${power}/3 = 1.00` }
+    const round_state = { 'height/round/step': `${height}/${round}/${step}`, height_vote_set: [votes] }
+    const daemon = createServer((_, response) => response.end(JSON.stringify({ result: { round_state } })))
+    await once(daemon.listen(0, '127.0.0.1'), 'listening')
+    const clock = vi.spyOn(performance, 'now')
+    onTestFinished(() => void [clock.mockRestore(), daemon.close()])
+    const url = `http://127.0.0.1:${(daemon.address() as AddressInfo).port}`
+    const { stranded, sign } = strandedVotes({ url, lastSigned: () => prevote, ruleFor: () => 'sign' })
+    await stranded.inTurnWith(refuse)(bytes)
+    for (const at of [0, 2_000, 2_500]) {
+      clock.mockReturnValue(at)
+      await stranded.look(height - 1, isMaster)
+    }
+    const asked = sign.mock.calls.map(([one]) => (readAsk(one) as SignAsk).request)
+    expect(asked).toMatchObject(
+      Array(count).fill({ chain: prevote.chain, height, round, step: 'precommit', block: null }),
+    )
+  },
+)

@@ -111,6 +111,16 @@ export function voteIn(answer: Uint8Array, request: Uint8Array): Uint8Array | nu
   return messageOf([...signed.fields, ...leftOut].sort((a, b) => a.number - b.number))
 }
 
+/** The request for a precommit for no block, in the round of this request for a vote. */
+export function nilPrecommitFor(request: Uint8Array): Uint8Array {
+  const wrapped = new Message(new Message(request).bytes(ASK.vote))
+  const kept = new Message(wrapped.bytes(1)).fields.filter(
+    ({ number }) => number !== VOTE.type && number !== VOTE.block,
+  )
+  const vote = bytesField(1, messageOf([varintField(VOTE.type, VOTE_TYPES.precommit), ...kept]))
+  return messageOf([bytesField(ASK.vote, messageOf([vote, ...wrapped.fields.filter(({ number }) => number !== 1)]))])
+}
+
 /** CometBFT drops that signature from its own vote in a chain without extensions, and refuses a peer's vote that has it. */
 export function withoutExtensionSignature(vote: Uint8Array): Uint8Array {
   return messageOf(new Message(vote).fields.filter(({ number }) => number !== VOTE.extensionSignature))

@@ -82,7 +82,14 @@ const roundsSchema = z.object({
   result: z.object({
     round_state: z.object({
       'height/round/step': z.string(),
-      height_vote_set: z.array(z.object({ round: z.coerce.number(), prevotes: votesSchema, precommits: votesSchema })),
+      height_vote_set: z.array(
+        z.object({
+          round: z.coerce.number(),
+          prevotes_bit_array: z.string().optional(),
+          prevotes: votesSchema,
+          precommits: votesSchema,
+        }),
+      ),
     }),
   }),
 })
@@ -152,12 +159,22 @@ export interface UndecidedVotes {
   /** The last one of the validator; null if there is none. */
   readonly own: SignPlace | null
   readonly hasOthers: boolean
+  /**
+   * The round in which the node will never precommit; null if there is none. CometBFT counts the prevotes only when one arrives after its own step. If
+   * more than two thirds came before, and the signer has refused its own, none does.
+   */
+  readonly stuckIn: number | null
 }
+
+/** `RoundStepPrevote` of CometBFT. */
+const PREVOTE_STEP = 4
 
 /** @throws Error when the node does not answer */
 export async function undecidedVotesOf(url: string, address: string): Promise<UndecidedVotes> {
   const state = roundsSchema.parse(await get(`${url}/consensus_state`)).result.round_state
-  const height = Number.parseInt(state['height/round/step'], 10)
+  const [height = 0, present, step] = state['height/round/step'].split('/').map(Number)
+  const bits = state.height_vote_set.find(({ round }) => round === present)?.prevotes_bit_array
+  const [, power, total] = / (\d+)\/(\d+) = /.exec(bits ?? '') ?? []
   // A vote is shown as `Vote{INDEX:ADDRESS HEIGHT/ROUND/…`, with the first six bytes of the address.
   const isOwn = (vote: string) => vote.includes(`:${address.slice(0, 12)} `)
   const { round, precommits } =
@@ -169,6 +186,7 @@ export async function undecidedVotesOf(url: string, address: string): Promise<Un
     height,
     own: round === undefined ? null : { height, round, step: precommits?.some(isOwn) ? 'precommit' : 'prevote' },
     hasOthers: all.some((vote) => vote.startsWith('Vote{') && !isOwn(vote)),
+    stuckIn: step === PREVOTE_STEP && 3 * Number(power) > 2 * Number(total) ? present! : null,
   }
 }
 

@@ -9,7 +9,7 @@ import { type StrandedVotes as Shown, STRANDED_VOTES } from '@baton/shared/forma
 import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { isWildcard, parseAddress } from '../../../platform/sockets/address.ts'
 import { handVotes } from './link/hand-votes.ts'
-import { isAboutAct, readAsk, type SignAsk, voteIn, withoutExtensionSignature } from './privval.ts'
+import { isAboutAct, nilPrecommitFor, readAsk, type SignAsk, voteIn, withoutExtensionSignature } from './privval.ts'
 import type { RecentVotes } from './recent-votes.ts'
 import { extensionsEnabledAt, peerAddressOf, undecidedVotesOf } from './rpc.ts'
 
@@ -43,6 +43,7 @@ export class StrandedVotes {
   #lacksVote = false
   #handedAt = Number.NEGATIVE_INFINITY
   #handedHeight = 0
+  #gaveUpAt = Number.NEGATIVE_INFINITY
   /** The daemon's last request that was no ping, and its answer. */
   #asked: { readonly bytes: Uint8Array; readonly answer: Uint8Array } | null = null
   /** The cluster takes one request at a time. */
@@ -130,6 +131,33 @@ export class StrandedVotes {
       seen !== null && seen.height === place?.height && (seen.own === null || comparePlaces(seen.own, place) < 0)
     this.#lacksVote = lacks && seen.hasOthers
     if (lacks && isMaster) await this.#hand(decided + 1)
+    else if (isMaster && place !== null && seen?.height === place.height && seen.stuckIn === place.round)
+      await this.#giveUpRound(place)
+  }
+
+  /** A precommit for no block is always allowed after a prevote, and lets the daemon go on to the next round. If it does not arrive, it is stranded like any vote. */
+  async #giveUpRound(place: SignPlace): Promise<void> {
+    const { ruleFor, sign, log } = this.#ports
+    const { height, round } = place
+    if (place.step !== 'prevote' || performance.now() - this.#gaveUpAt < HAND_AGAIN_MS) return
+    try {
+      const vote = await this.#inTurn(async () => {
+        if (this.#asked === null || comparePlaces((readAsk(this.#asked.bytes) as SignAsk).request, place) !== 0)
+          return null
+        const bytes = nilPrecommitFor(this.#asked.bytes)
+        if (ruleFor((readAsk(bytes) as SignAsk).request) !== 'sign') return null
+        this.#gaveUpAt = performance.now()
+        return sign(bytes)
+      })
+      if (vote === null) return
+      await this.#deliver(height, [vote])
+      this.#ports.onHanded()
+      const sentence = `the engine waited in vain in round ${round} of height ${height}, and has got a precommit for no block`
+      log.info({ event: 'engine-votes-handed', height }, sentence)
+    } catch (error) {
+      const sentence = `the engine does not take a precommit for height ${height}: ${(error as Error).message}`
+      log.warn({ event: 'engine-votes-refused', height }, sentence)
+    }
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
