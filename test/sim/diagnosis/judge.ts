@@ -254,7 +254,10 @@ class Judge implements Verdict {
         const { log, peers } = world.host(node).state.election
         return [log.durableIndex, ...standbys.flatMap((rival) => peers.get(rival)?.heartbeat?.durableIndex ?? [])]
       })
-      return new Set(lengths).size <= 1
+      // No view shows a change of the sync set that the master is still asking for.
+      const { role } = world.host(master).state.guard
+      const isChanging = world.host(master).alive && role.kind === 'leading' && role.reshaping !== null
+      return new Set(lengths).size <= 1 && !isChanging
     }
     if (!(await this.#poll(SETTLED_MS, hasEqualLogs))) return false
     const announced = this.#seen.flatMap(({ name, overview, asked, asksControlPlane }) => {

@@ -25,7 +25,11 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     const all = seen.flatMap(({ node, clusters }) =>
       clusters.filter((facts) => facts.cluster === cluster).map((facts) => ({ node, facts })),
     )
-    const { observer: _, ...best } = bestOf(all.map(({ facts }) => facts))
+    // Between equal versions, the master's own view counts: the other may be that of a frozen copy.
+    const isOfMaster = ({ node, facts }: (typeof all)[number]) => Number(node !== null && node === facts.master?.node)
+    const { observer: _, ...best } = bestOf(
+      all.toSorted((a, b) => isOfMaster(b) - isOfMaster(a)).map(({ facts }) => facts),
+    )
     const nodes = best.nodes.map((facts): NodeFacts => {
       const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
       if (own === undefined) {
@@ -80,7 +84,9 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     preferredSite,
   }
   const found = splitOf(merged)
-  const holds = (split: Split) => !isDueToStart(split, clusters) && (found !== null || !isInFullView(split, ofNodes))
+  // A frozen registry may judge by an old sync set.
+  const isConfirmed = found !== null && clusters.every(({ frozen }) => frozen === null)
+  const holds = (split: Split) => !isDueToStart(split, clusters) && (isConfirmed || !isInFullView(split, ofNodes))
   // Nodes alone may see only their side of a cut.
   const told = first.node === null ? undefined : seen.find(({ split }) => split && holds(split))?.split
   const isSplitTold = seen.some((one) => one.isSplitTold === true)
@@ -130,7 +136,7 @@ function bestOf(all: readonly ClusterFacts[]): ClusterFacts {
   const { source, frozen, isFrozenByOperator, version, master } = best
   // A freeze raises the version of the old copy too.
   const isLater = (one: ClusterFacts) =>
-    (one.master?.epoch ?? 0) > (master?.epoch ?? Infinity) || (one.version ?? 0) > (version ?? Infinity)
+    (one.master?.epoch ?? 0) > (master?.epoch ?? Infinity) || (one.version ?? 0) >= (version ?? Infinity)
   const later = others.find((one) => one.source === 'member' && isLater(one))
   if (source !== 'control-plane' || frozen === null || later === undefined) return best
   return { ...later, frozen, ...(isFrozenByOperator && { isFrozenByOperator }), version }
