@@ -419,7 +419,7 @@ describe('faults while the page is open', () => {
     )
     await screenshot(page, 'cluster-killed')
     await go(page, 'now')
-    await shows(page.locator('main'), `${node.files.node} is unreachable. The chain moves. Start ${node.files.node}`)
+    await shows(page.locator('main'), `${node.files.node} is down. The chain moves. Start ${node.files.node}`)
   })
 
   test('[API12] a node that asks for a token serves the page, which asks for it', async () => {

@@ -52,9 +52,11 @@ function advice(network: E2eNetwork) {
 
 /** Gives the node wrong results, corrects its program, and does what the diagnosis says, also where that is a person's choice. Returns the commands. */
 async function followUntilWell(network: E2eNetwork, node: NodeFiles): Promise<readonly string[]> {
+  const alerts = () =>
+    network.events(node.node).filter(({ event, code }) => event === 'alert-raised' && code === 'differs-from-network')
+  const before = alerts().length
   makeWrong(node)
-  const isWrong = () => network.events(node.node).some(({ code }) => code === 'differs-from-network')
-  await vi.waitUntil(isWrong, SOON)
+  await vi.waitUntil(() => alerts().length > before, SOON)
   rmSync(join(node.folder, 'wrong'))
   const commands: string[] = []
   await vi.waitUntil(async () => {
@@ -153,6 +155,8 @@ test('[DG4, RG5] the standby of two nodes that both must have the log is rebuilt
   onTestFinished(() => network.stop())
   const load = await SteadyLoad.start(network, { perSecond: 5 })
   await load.more(5)
+  // GU8: the node repairs the first wrong result of a day by itself.
+  expect(await followUntilWell(network, network.node('c2-n2').files)).toEqual([])
   const commands = await followUntilWell(network, network.node('c2-n2').files)
   expect(commands).toEqual(['baton rebuild --config baton.toml'])
   await load.more(5)
