@@ -185,7 +185,7 @@ test(
     const standby = name === 'c4-n1' ? 'c4-n2' : 'c4-n1'
     await network.node(standby).kill()
     const dryRun = async (more = '') => (await host.type(`${OF_C2} --dry-run ${more}`).ended).output
-    await expect.poll(dryRun, { timeout: 60_000, interval: 1_000 }).toContain(`${standby} is unreachable`)
+    await expect.poll(dryRun, { timeout: 60_000, interval: 1_000 }).toContain(`${standby} is down`)
     expect((await host.type(`${OF_C2} --out weak`).ended).status).toBe(78)
     expect(await dryRun('--despite c4')).toContain('could begin')
   },
