@@ -6,7 +6,7 @@ import { remedyOfAlert } from './alert-remedies.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
 import { differs, lastBlockIn } from './lost-log-remedies.ts'
 import { isRetired, nodesOf, silentHolders } from './node-state.ts'
-import { type ClusterFacts, hasAlert, type Overview } from './overview.ts'
+import { alertWith, type ClusterFacts, hasAlert, type Overview } from './overview.ts'
 import { asFallback, freeSuccessor, sparesOf } from './prerequisites.ts'
 import type { AtNode, InCluster, InNetwork, Scene } from './problem.ts'
 import {
@@ -172,7 +172,7 @@ export function endFreeze(facts: ClusterFacts): Remedy {
   const byHand = decide('operate/restore.md')
   if (away.length === 0) return remedy([byHand])
   const { steps, otherwise } = reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
-  const isToldByNode = facts.nodes.some(({ health }) => health.some(({ cause }) => cause === 'frozen-by-operator'))
+  const isToldByNode = facts.nodes.some((node) => alertWith(node, 'frozen-by-operator'))
   return remedy(facts.isFrozenByOperator || isToldByNode ? [...steps, byHand] : steps, otherwise)
 }
 

@@ -42,7 +42,7 @@ const [CKF_OS_LOCKING_OK, CKF_SERIAL_SESSION, CKF_LOGIN_REQUIRED, CKA_ID] = [2, 
 /** The layout of `CK_TOKEN_INFO`, and its flags about the user's PIN. */
 const TOKEN_INFO = { bytes: 256, token: [0, 32], model: [64, 80], serial: [80, 96], flagsAt: 96 } as const
 const PIN_FLAGS = { countLow: 0x10000, finalTry: 0x20000, locked: 0x40000 } as const
-/** A library can refuse the characters or the length of a PIN without comparing it. */
+/** `CKR_PIN_INCORRECT`, `CKR_PIN_INVALID` and `CKR_PIN_LEN_RANGE`. A library can give the last two without comparing the PIN. */
 const WRONG_PIN: Readonly<Record<number, LoginFailure['pin']>> = { 160: 'wrong', 161: 'malformed', 162: 'malformed' }
 /** These results of a login are about the memory, the device or the session, and not about the PIN. */
 const TOKEN_AWAY = [0x02, 0x30, 0x31, 0x32, 0xb0, 0xb1, 0xb3, 0xe0]
