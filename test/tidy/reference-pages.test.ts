@@ -8,7 +8,7 @@ import { expect, test } from 'vitest'
 import { RULES_FILE, withGeneralRules } from '../monitoring/general-rules.ts'
 import { wholeProgram } from './commands.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
-import { alertSections, commandSections, errorSections, routeSection } from './reference-pages.ts'
+import { alertSections, caseSection, commandSections, errorSections, routeSection } from './reference-pages.ts'
 import { ROOT } from './source-files.ts'
 
 const UPDATE = 'UPDATE_MANUAL=1 npm run test:tidy'
@@ -60,6 +60,10 @@ test('docs/reference/configuration.md has the sample with all settings', () => {
   const sample = readFileSync(join(ROOT, 'node-runtime/samples/reference.toml'), 'utf8')
   const source = 'This is the file [`reference.toml`](../../node-runtime/samples/reference.toml).'
   expectPageToEndWith('docs/reference/configuration.md', `## All settings\n\n${source}\n\n\`\`\`toml\n${sample}\`\`\``)
+})
+
+test('docs/start/demo.md has every case, as the help describes it', () => {
+  expectPageToEndWith('docs/start/demo.md', caseSection())
 })
 
 test('the general rules for Prometheus follow the table of alerts', () => {

@@ -1,4 +1,4 @@
-/** The parts of the manual that are made from the code: all commands, alerts, error codes and routes. */
+/** The parts of the manual that are made from the code: all commands, alerts, error codes, routes and cases of the demo. */
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/base/errors'
 import { ALERTS, type AlertRow } from '@baton/shared/insight/alerts'
 import type { CommandUnknownOpts as Command } from 'commander'
@@ -7,6 +7,7 @@ import { ANSWERS } from '../../node-runtime/src/api/openapi/answers.ts'
 import { ROUTES, type Route, type RouteName } from '../../node-runtime/src/api/route-table.ts'
 import { EXIT_STATUS } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { EXPLANATIONS } from '../../node-runtime/src/platform/program/explain-error.ts'
+import { CASES } from '../../node-runtime/src/trial/demo/cases/index.ts'
 
 const ERROR_HEADINGS: Readonly<Record<ErrorOwner, string>> = {
   config: 'Configuration of this host',
@@ -78,6 +79,16 @@ export function routeSection(): string {
     return [`\`${name}\``, summary, parameters.join('<br>'), answered.join('')]
   })
   return `## All routes\n\n${table(['route', 'purpose', 'takes', 'the answer includes'], rows)}`
+}
+
+export function caseSection(): string {
+  const rows = CASES.map(({ name, summary, kind, notWithEngine }) => [
+    `\`${name}\``,
+    prose(summary),
+    kind === 'default' ? 'yes' : 'no',
+    notWithEngine === undefined ? 'yes' : 'no',
+  ])
+  return `## Cases\n\n${table(['case', 'what happens', 'runs by default', 'runs with `--engine`'], rows)}`
 }
 
 /** In the groups and the order of `baton --help`. */
