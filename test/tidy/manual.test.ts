@@ -26,16 +26,16 @@ test('the README has at most 650 words', () => {
 /** Without the parts that are made from the code. */
 const MOST_WORDS: Readonly<Record<string, number>> = {
   docs: 600,
-  'docs/formats': 5_800,
-  'docs/ledger': 20_200,
-  'docs/network': 15_200,
-  'docs/operate': 13_700,
-  'docs/reference': 15_000,
-  'docs/samples': 3_200,
-  'docs/start': 4_600,
-  'docs/storage': 6_800,
-  'docs/upgrade': 5_000,
-  'docs/validator': 8_900,
+  'docs/formats': 5_700,
+  'docs/ledger': 19_050,
+  'docs/network': 14_450,
+  'docs/operate': 12_800,
+  'docs/reference': 14_050,
+  'docs/samples': 2_950,
+  'docs/start': 4_050,
+  'docs/storage': 6_400,
+  'docs/upgrade': 4_800,
+  'docs/validator': 8_600,
 }
 
 test('each folder of the manual stays within its words', () => {
