@@ -24,7 +24,7 @@ import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
 import { LIBRARY_ENTRIES, writeLibraryBundles } from './library-bundles.ts'
 import { forwardingPages, packagedPage } from './package-readme.ts'
-import { COMMON, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
+import { COMMON, withoutZodLocales, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
@@ -103,7 +103,7 @@ async function bundleWorker(folder: string, pages: Promise<BuiltConsole>): Promi
     external: ['cloudflare:*', 'node:*'],
     entryPoints: ['worker/src/packaged.ts'],
     outfile: join(folder, 'authentication-node.js'),
-    plugins: [withConsole],
+    plugins: [withConsole, withoutZodLocales],
   })
   return metafile!
 }

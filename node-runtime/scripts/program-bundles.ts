@@ -80,7 +80,7 @@ const otherBundles: Plugin = {
   },
 }
 
-/** The object `z` refers to all translations of zod's messages, so esbuild cannot drop them. Baton uses the English ones, which zod imports directly. */
+/** Saves reading all translations of zod's messages. Baton uses the English ones, which zod imports directly. */
 export const withoutZodLocales: Plugin = {
   name: 'without-zod-locales',
   setup({ onLoad }) {
@@ -161,8 +161,16 @@ async function writeBundles(folder: string, bundles: Bundles, options: BuildOpti
   // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   for (const { path, text } of outputFiles) {
-    const code = basename(path) === 'run.js' ? withTakeoverCode(text) : text
+    const code = withPlainBuiltins(basename(path) === 'run.js' ? withTakeoverCode(text) : text)
     writeFileSync(path, code.replace(/[\u0080-\uffff]/g, escaped), { mode: code.startsWith('#!') ? 0o777 : 0o666 })
   }
   return metafile!
+}
+
+/** An import of one of Node's modules reads all its getters, which load further modules. The lines stay where they are, for the source map. */
+function withPlainBuiltins(code: string): string {
+  return code.replace(
+    /^import (\{[^}]*\}|\w+) from ("node:[\w/]+");/gm,
+    (_, names: string, module) => `var ${names.replaceAll(' as ', ': ')} = process.getBuiltinModule(${module});`,
+  )
 }

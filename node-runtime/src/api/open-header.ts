@@ -10,7 +10,7 @@ import type { DecidedHeader, OpenedHeader } from '@baton/shared/core/chain/proof
 import { credential } from '@baton/shared/formats/statements/schemas'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { verifyHeader } from '@baton/shared/trust/verify-header'
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const bytes = z.string().transform((text, context) => {
   const decoded = fromBase64Url(text)

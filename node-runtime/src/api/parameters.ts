@@ -2,7 +2,7 @@
 import { parseAccount } from '@baton/shared/base/codec/account'
 import { BatonError } from '@baton/shared/base/errors'
 import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Place } from './node-service.ts'
 
 const PLACE = /^(\d{1,12})(?:\.(\d{1,4}))?$/

@@ -2,7 +2,7 @@
 import { jws } from '@baton/shared/base/id-schemas'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 import { account, changeNumber, height, limit, place, proofVersion, queryPath, transactionId } from './parameters.ts'
 
 export interface Route {

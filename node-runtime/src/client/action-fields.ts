@@ -15,7 +15,7 @@ import {
 } from '@baton/shared/core/chain/transactions/actions'
 import type { Action } from '@baton/shared/core/chain/types'
 import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
-import { z } from 'zod'
+import * as z from 'zod'
 import { HALF_CHARACTER } from '../platform/text/json-field.ts'
 
 const TOO_LARGE = `must have at most ${LIMITS.recordValueBytes / 1024} KiB`

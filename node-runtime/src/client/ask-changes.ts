@@ -9,7 +9,7 @@ import { givenUpBy } from '@baton/shared/formats/members/continuation'
 import { changeNoticeSchema, isChangeNotice, peekChangeNotice, provenChange } from '@baton/shared/trust/change-notice'
 import { peekToken } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
-import { z } from 'zod'
+import * as z from 'zod'
 import { readSaid } from '../api/open-header.ts'
 import { nullFor } from './proof-source.ts'
 

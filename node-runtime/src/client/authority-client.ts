@@ -5,7 +5,7 @@ import type { ClusterId, NetworkId } from '@baton/shared/base/ids'
 import type { OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import type { Explanation } from '@baton/shared/core/mastership/registry/operators/explain'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import { z } from 'zod'
+import * as z from 'zod'
 import { AuthorityHttp, type Question } from '../platform/http/authority-http.ts'
 
 export interface AuthorityClientOptions {

@@ -4,7 +4,7 @@
  */
 import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Search } from '../api/node-service.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../setup/application-module.ts'
 import { count, positive, publicKey, recordKey, reference, text, transactionId } from './action-fields.ts'

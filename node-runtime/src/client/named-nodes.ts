@@ -3,7 +3,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import type { ClusterId, NodeId, Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** @internal */
 export const listed = z.object({

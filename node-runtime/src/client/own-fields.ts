@@ -1,5 +1,5 @@
 /** API17: an object that a program passes to the library may have fields of the program's own. They are left out before the object is checked. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { checked, foldName } from '../platform/text/check-input.ts'
 
 /** Many ordinary words are one letter away from a shorter name, as `top` is from `to`. */

@@ -3,7 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
-import { z } from 'zod'
+import * as z from 'zod'
 import { stringify } from '../api/answer.ts'
 import { notProven, readSaid } from '../api/open-header.ts'
 import type { LastHeader } from './last-header.ts'

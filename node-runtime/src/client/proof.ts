@@ -10,7 +10,7 @@ import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/tran
 import { verifyTransactionProof } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
-import { z } from 'zod'
+import * as z from 'zod'
 import { bytes, evidenceSchema, notProven, openHeader, partsSchema, readSaid } from '../api/open-header.ts'
 
 /** A transaction that more than two thirds of the clusters have decided. */

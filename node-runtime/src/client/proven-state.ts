@@ -10,7 +10,7 @@ import { verifyStateProof } from '@baton/shared/core/chain/proofs/state-proof'
 import type { BlockMark } from '@baton/shared/formats/members/continuation'
 import { peekToken } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
-import { z } from 'zod'
+import * as z from 'zod'
 import { bytes, headerSchema, height, notProven, openHeader, partsSchema } from '../api/open-header.ts'
 
 export interface ProvenState {

@@ -1,5 +1,5 @@
 /** zod schemas of the branded ids and units. Brands exist only for the compiler; at run time these are plain checks. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { publicKeyProblem } from './crypto/strict-ed25519.ts'
 import type {
   ClusterId,

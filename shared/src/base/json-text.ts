@@ -1,6 +1,6 @@
 /** JSON from outside, checked against a schema before it is used. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import type { ErrorCode } from './errors.ts'
 import { LIMITS } from './limits.ts'
 import { READ_LIMITS } from './read-limits.ts'

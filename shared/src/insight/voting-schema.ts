@@ -1,5 +1,5 @@
 /** `Voting` for the descriptions of both HTTP APIs. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { standingSchema } from '../wire/control-schemas.ts'
 import { VOTING_STATES } from './voting.ts'
 

@@ -1,6 +1,6 @@
 /** MB42: the proof of a change of the members as a line of text, so that it is stored and passed on with the notices of owners. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { fromBase64Url, toBase64Url } from '../base/crypto/bytes.ts'
 import type { Jws } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'

@@ -1,5 +1,5 @@
 /** RC5: the proof of a continuation as a line of text, which travels like the proof of a change of the members. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { fromBase64Url, toBase64Url } from '../base/crypto/bytes.ts'
 import { sha256 } from '../base/crypto/hash-node.ts'
 import type { Jws } from '../base/ids.ts'

@@ -2,7 +2,7 @@
  * A join token as one line to copy (ID3): `baton-join:v1:` and, in base64url, what a new host needs. The line is secret
  * as long as the token is valid, because it contains the token's private key.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '../base/crypto/bytes.ts'
 import { type KeyPair, keyPairFromSeed } from '../base/crypto/keys.ts'
 import * as id from '../base/id-schemas.ts'

@@ -1,6 +1,6 @@
 /** zod schemas of the control link. Every frame is checked here before it is used. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { type ErrorCode, isErrorCode } from '../base/errors.ts'
 import * as id from '../base/id-schemas.ts'
 import { NAME_PATTERN } from '../base/ids.ts'

@@ -1,5 +1,5 @@
 /** zod schemas of the errors that count against a node. */
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../base/id-schemas.ts'
 import { NAME_PATTERN } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'

@@ -3,7 +3,7 @@
  * plane and arbiter nodes offer the same operations (MJ1).
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { ERROR_CODES, type ErrorCode } from '../base/errors.ts'
 import * as id from '../base/id-schemas.ts'
 import type { ClusterId, UnixMs } from '../base/ids.ts'

@@ -1,6 +1,6 @@
 /** Validates the JSON of a `ShareMessage`, which another holder of a key share has sent. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../base/id-schemas.ts'
 import { SIGN_STEPS } from '../formats/log/sign-state.ts'
 import { type ShardMessage, type ShareMessage, SPLITS_MOST, TEXTS_MOST } from '../formats/share-messages.ts'

@@ -1,5 +1,5 @@
 /** Checks what the control plane or a node says about a split. */
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../base/id-schemas.ts'
 import { LIMITS } from '../base/limits.ts'
 

@@ -9,7 +9,7 @@ import { votingSchema } from '@baton/shared/insight/voting-schema'
 import { engineReportSchema, registryViewSchema } from '@baton/shared/wire/control-schemas'
 import { errorLists } from '@baton/shared/wire/node-errors-schemas'
 import { splitSchema } from '@baton/shared/wire/split-schema'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { RouteName } from '../route-table.ts'
 
 /** The schemas that have a name in the document. */

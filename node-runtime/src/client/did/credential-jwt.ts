@@ -2,7 +2,7 @@
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8, utf8Length } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { isDeeper } from '@baton/shared/base/json-text'
-import { z } from 'zod'
+import * as z from 'zod'
 import { checked, checkInput, wrongField } from '../../platform/text/check-input.ts'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'

@@ -3,7 +3,7 @@
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import { checked } from '../../platform/text/check-input.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'

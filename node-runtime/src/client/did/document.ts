@@ -3,7 +3,7 @@ import { fromBase64Url, toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { publicKey } from '@baton/shared/base/id-schemas'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { base58 } from '@scure/base'
-import { z } from 'zod'
+import * as z from 'zod'
 import { wrongField } from '../../platform/text/check-input.ts'
 import { jsonIn } from '../../platform/text/json-in.ts'
 

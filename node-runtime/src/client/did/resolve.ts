@@ -1,7 +1,7 @@
 /** DI2, DI3: resolves a DID as W3C DID Core describes it, at present or at an earlier version or time. */
 
 import { messageOf } from '@baton/shared/base/errors'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import { checkedFields } from '../own-fields.ts'

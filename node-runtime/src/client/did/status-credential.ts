@@ -1,7 +1,7 @@
 /** DI7: the status list of a DID as a W3C `BitstringStatusListCredential`, for verifiers other than Baton. */
 import { BatonError } from '@baton/shared/base/errors'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
-import { z } from 'zod'
+import * as z from 'zod'
 import { checked } from '../../platform/text/check-input.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'

@@ -1,7 +1,7 @@
 /** DI5: one bit for each verifiable credential of a DID, written as the `encodedList` of a W3C Bitstring Status List. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { fromBase64, toBase64Url } from '@baton/shared/base/crypto/bytes'
-import { z } from 'zod'
+import * as z from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
 
 export const STATUS_BITS = 131_072

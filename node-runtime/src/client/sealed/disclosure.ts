@@ -7,7 +7,7 @@ import { executedProposals, type SpelledOut, writtenBy } from '@baton/shared/cor
 import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
-import { z } from 'zod'
+import * as z from 'zod'
 import { checked } from '../../platform/text/check-input.ts'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import { positive, recordKey } from '../action-fields.ts'

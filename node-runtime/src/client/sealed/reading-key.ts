@@ -4,7 +4,7 @@ import { fromBase64, fromHex, toBase64Url } from '@baton/shared/base/crypto/byte
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import { x25519 } from '@noble/curves/ed25519.js'
-import { z } from 'zod'
+import * as z from 'zod'
 
 export interface ReadingKey {
   /** In base64url. */

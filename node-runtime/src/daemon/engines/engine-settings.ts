@@ -3,7 +3,7 @@
  * control plane: both nodes prove themselves as for a link (ID5).
  */
 import { dirname, sep } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { TlsIdentity } from '../../platform/sockets/tls-options.ts'
 import { type EngineConfig, type EngineTable, engineSchema } from '../../setup/config/engine-table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import { wholeLines } from './flushed-file.ts'
 import { DIGEST_PATTERN } from './line-digest.ts'

@@ -3,7 +3,7 @@
 import * as id from '@baton/shared/base/id-schemas'
 import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const FORMAT = 'baton-drill/1'
 export const EVENTS_MAX = 1_000

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as id from '@baton/shared/base/id-schemas'
 import type { NodeId } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { type Access, type NodeAddress, urlsOf } from './access.ts'
 import { type ClusterRecord, EVENTS_MAX, type Evidence, eventsSchema, type Step, stepOfKind } from './format.ts'

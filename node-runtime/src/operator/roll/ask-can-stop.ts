@@ -2,7 +2,7 @@
 
 import { BatonError } from '@baton/shared/base/errors'
 import { listOf } from '@baton/shared/base/json-text'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Endpoint } from '../../client/endpoint.ts'
 
 export const canStopSchema = z

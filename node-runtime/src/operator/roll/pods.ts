@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process'
 import { BatonError, commandCode } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
-import { z } from 'zod'
+import * as z from 'zod'
 import { API_PORT, CONTAINER, LABEL, PREPARE_CONTAINER, WRITTEN_BY } from '../kubernetes/labels.ts'
 import { canStopSchema, type ToldCanStop } from './ask-can-stop.ts'
 import type { Fleet, Seen } from './fleet.ts'

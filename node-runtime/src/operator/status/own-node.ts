@@ -3,7 +3,7 @@
 import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse, TomlError } from 'smol-toml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatAddress, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
 

@@ -1,6 +1,6 @@
 /** The table `[engine]`. Its keys belong to the kinds of engine, which the caller lists. */
 import { resolve } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Problem } from './problems.ts'
 import { oneOf } from './values.ts'
 

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path'
 import { type ClusterId, type Ms, NAME_PATTERN, type NodeId, type SiteId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 import { BUDGET_MIB } from '../../platform/memory-budget.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
 import type { EngineTable } from './engine-table.ts'

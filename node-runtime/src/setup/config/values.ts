@@ -1,6 +1,6 @@
 /** The kinds of values in baton.toml. Each message continues "KEY = VALUE …". */
 import { type Ms, NAME_PATTERN } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import { parseAddress, whyNoAddress } from '../../platform/sockets/address.ts'
 import { readDuration } from '../../platform/text/duration.ts'
 import { readSize } from '../../platform/text/size.ts'

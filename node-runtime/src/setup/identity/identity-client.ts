@@ -8,7 +8,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { changeNoticeSchema } from '@baton/shared/trust/change-notice'
 import { continuationsSchema, isChainNotice } from '@baton/shared/trust/continuation-notice'
-import { z } from 'zod'
+import * as z from 'zod'
 import { AuthorityHttp } from '../../platform/http/authority-http.ts'
 
 const nodeSchema = z.object({

@@ -4,7 +4,7 @@
  */
 import { exportPrivatePem, importPrivateJwk, importPrivatePem, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
-import { z } from 'zod'
+import * as z from 'zod'
 import { envelopeSchema, seal, unseal } from './sealed-text.ts'
 
 /** Each guess of a passphrase costs 128 MiB and about half a second. */

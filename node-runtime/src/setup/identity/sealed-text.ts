@@ -1,7 +1,7 @@
 /** Encrypts the text of a key file with a passphrase (scrypt, AES-256-GCM). */
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync } from 'node:crypto'
 import { fromBase64Url, toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The scrypt parameters. Each guess of a passphrase costs 128 × N × r bytes of memory, and the time to fill them. */
 export interface ScryptCost {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 import { AuthorityClient } from '../../client/authority-client.ts'
 import {
   BatonClient,

@@ -1,5 +1,5 @@
 /** What genesis says about errors of masters (NW5). Every field is optional. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { LIMITS } from '../../base/limits.ts'
 import { AUDIT_DEFAULTS, type AuditPolicy } from './audit-policy.ts'
 import type { Genesis } from './genesis.ts'

@@ -1,5 +1,5 @@
 /** Reads a cluster as genesis names it, or the change that admits it. */
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
 import type { GenesisCluster } from './genesis.ts'

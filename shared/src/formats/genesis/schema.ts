@@ -1,5 +1,5 @@
 /** Reads the genesis document and checks its shape, keys, duplicates and timings (ID1, ID6). */
-import { z } from 'zod'
+import * as z from 'zod'
 import { encodeCanonical } from '../../base/codec/cbor.ts'
 import * as id from '../../base/id-schemas.ts'
 import type { ClusterId, Hash } from '../../base/ids.ts'

@@ -1,6 +1,6 @@
 /** Reads, encodes and hashes changes of the members. The schemas decide which blocks can be decoded, so a released field never changes. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { decodeCanonical, encodeCanonical } from '../../base/codec/cbor.ts'
 import { type FieldReader, MalformedField } from '../../base/codec/field-reader.ts'
 import { hashToBytes } from '../../base/codec/hash-bytes.ts'

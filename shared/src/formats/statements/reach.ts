@@ -1,5 +1,5 @@
 /** How other nodes reach a node: what it says in its address statement (MB40). */
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
 

@@ -3,7 +3,7 @@
  * and N−1 read each other. Nothing is lost: the signed text itself is stored and passed on.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
 import { FITNESS } from '../fitness.ts'

@@ -3,7 +3,7 @@
  * stored state have the same form on disk and in the control plane's mirror. Every field is checked here before it is
  * used.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import type { ErrorCode } from '../../base/errors.ts'
 import * as id from '../../base/id-schemas.ts'
 import { isDeeper, parseJson } from '../../base/json-text.ts'

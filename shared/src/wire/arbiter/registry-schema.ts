@@ -2,7 +2,7 @@
  * The registry of a cluster with arbiter nodes as text: on their disks, in their messages, and in the control plane's
  * mirror (MJ1). Unknown fields are kept, because nodes of two versions pass the same value to each other.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
 import type { Created } from '../../core/mastership/registry/types.ts'

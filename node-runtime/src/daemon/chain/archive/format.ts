@@ -7,7 +7,7 @@ import { listOf } from '@baton/shared/base/json-text'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
 import { changeNoticeSchema } from '@baton/shared/trust/change-notice'
 import { continuationNoticeSchema } from '@baton/shared/trust/continuation-notice'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Every version begins so. */
 export const FILE_START = 'baton-archive/'

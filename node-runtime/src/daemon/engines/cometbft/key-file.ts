@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
-import { z } from 'zod'
+import * as z from 'zod'
 import { canReplace } from '../../../platform/files/writable.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'

@@ -1,6 +1,6 @@
 /** Reads a validator's whole or public key from the file of another signer: CometBFT, Horcrux or tmkms. */
 import { BatonError } from '@baton/shared/base/errors'
-import { z } from 'zod'
+import * as z from 'zod'
 import { readAs } from './home.ts'
 import { publicKeyOf, SEED_BYTES, unsupportedKey, validatorKeyOf } from './key.ts'
 

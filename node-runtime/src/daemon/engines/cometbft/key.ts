@@ -2,7 +2,7 @@
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { KeyFile } from './key-file.ts'
 import type { CometbftConfig } from './kind.ts'
 

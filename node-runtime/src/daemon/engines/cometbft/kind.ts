@@ -1,7 +1,7 @@
 /** A CometBFT node whose validator this cluster is. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { placeOf } from '../../../platform/files/writable.ts'
 import { type Address, formatAddress, isLoopback, parseAddress } from '../../../platform/sockets/address.ts'
 import { shellWord } from '../../../platform/text/shell-word.ts'

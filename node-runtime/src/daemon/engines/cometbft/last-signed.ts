@@ -11,7 +11,7 @@ import { comparePlaces, NOTHING_SIGNED } from '@baton/shared/core/mastership/sig
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { SIGN_STEPS, type SignPlace, type SignState } from '@baton/shared/formats/log/sign-state'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
 import { readStoredNode } from '../../store/sqlite-store.ts'

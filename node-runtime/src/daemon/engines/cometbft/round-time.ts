@@ -1,7 +1,7 @@
 /** How long a healthy chain may be quiet, by the timeouts in the `config.toml` of its node. */
 import { join } from 'node:path'
 import { parse } from 'smol-toml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { readText } from '../../../platform/text/read-text.ts'
 
 /** All timeouts of the first round of a height, with the pause before it; and what each further round adds. */

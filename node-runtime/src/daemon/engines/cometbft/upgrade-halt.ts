@@ -3,7 +3,7 @@
  * height. The old program does not get that far when it is started again, so a restart at this height would end the upgrade in a loop of crashes.
  */
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { pidIn } from '../../../platform/program/pid-file.ts'
 import { commandLine, processesWhere } from '../../../platform/program/process-of.ts'
 import { readAs } from './home.ts'

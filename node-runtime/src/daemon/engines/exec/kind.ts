@@ -1,6 +1,6 @@
 /** Any other chain, which commands start and stop. */
 import type { Ms } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import { shellWord } from '../../../platform/text/shell-word.ts'
 import { resolveProgram } from '../../../setup/config/engine-table.ts'
 import { command, ms } from '../../../setup/config/values.ts'

@@ -9,7 +9,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import * as id from '@baton/shared/base/id-schemas'
 import type { Recorded, SharePorts } from '@baton/shared/core/mastership/signer/shares/ports'
 import { vouchedSchema } from '@baton/shared/wire/share-messages'
-import { z } from 'zod'
+import * as z from 'zod'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
 
 const SLOT_BYTES = 4_096

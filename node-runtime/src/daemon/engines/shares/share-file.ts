@@ -2,7 +2,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
 import { parseJson } from '@baton/shared/base/json-text'
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const SHARE_FORMAT = 'baton-key-share/1'
 /**

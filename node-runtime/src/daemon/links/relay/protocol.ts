@@ -5,7 +5,7 @@
 import { clusterId, nodeId } from '@baton/shared/base/id-schemas'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const RELAY_PATHS = {
   /** A WebSocket, on which the relay sends `News`. */

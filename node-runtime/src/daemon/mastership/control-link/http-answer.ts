@@ -3,7 +3,7 @@ import { isErrorCode } from '@baton/shared/base/errors'
 import { count } from '@baton/shared/base/id-schemas'
 import type { ControlReply } from '@baton/shared/wire/control-link'
 import { registryViewSchema } from '@baton/shared/wire/control-schemas'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HttpAnswer } from '../../../platform/http/http-exchange.ts'
 
 const grantedSchema = z.object({ ok: z.literal(true), state: registryViewSchema })

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { UnixMs } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import { syncFolder } from '../../../platform/files/whole-output.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
 

@@ -4,7 +4,7 @@ import { rename, writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { gunzipSync, gzip } from 'node:zlib'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import { RUNS_KEPT, type StoredHistory } from './history.ts'
 import { PERIODS } from './timeline.ts'
 

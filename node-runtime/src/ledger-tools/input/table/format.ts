@@ -1,7 +1,7 @@
 /** How a column writes its numbers and dates. Without a format, a cell is text and stays as it is. */
 import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
-import { z } from 'zod'
+import * as z from 'zod'
 import { withoutInvisible } from '../../../platform/text/invisible.ts'
 
 export type Format = NumberFormat | DateFormat

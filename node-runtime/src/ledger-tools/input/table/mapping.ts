@@ -4,7 +4,7 @@
  */
 import { BatonError } from '@baton/shared/base/errors'
 import { failure, type Result, success } from '@baton/shared/base/result'
-import { z } from 'zod'
+import * as z from 'zod'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { quoted } from '../../../platform/text/invisible.ts'
 import { fieldText } from '../../../platform/text/json-field.ts'

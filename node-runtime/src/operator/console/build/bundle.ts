@@ -64,7 +64,7 @@ const smallZod: Plugin = {
   },
 }
 
-/** esbuild drops unused members of a namespace, but not of an object. So `z` becomes a namespace, and each limit that the page uses a number. */
+/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. */
 const usedMembers: Plugin = {
   name: 'used-members',
   setup({ onLoad }) {
@@ -72,7 +72,6 @@ const usedMembers: Plugin = {
     onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
       loader: path.endsWith('x') ? 'tsx' : 'ts',
       contents: readFileSync(path, 'utf8')
-        .replace("import { z } from 'zod'", "import * as z from 'zod'")
         .replace(/\bLIMITS\.(\w+)/g, (all, name) => (typeof limits[name] === 'number' ? String(limits[name]) : all)),
     }))
   },

@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { ChainFacts, ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
 import type { Split } from '@baton/shared/wire/split'
-import { z } from 'zod'
+import * as z from 'zod'
 import { chainOf } from '../../status/network-lines.ts'
 
 const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']

@@ -3,7 +3,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
 import { errorLists } from '@baton/shared/wire/node-errors-schemas'
 import { splitSchema } from '@baton/shared/wire/split-schema'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Enough that the answer of one wrong node cannot break the merge. */
 const nodeSchema = z.looseObject({

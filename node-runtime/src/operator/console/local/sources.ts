@@ -3,7 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
-import { z } from 'zod'
+import * as z from 'zod'
 import { rankOf, type Stale } from '../../../api/stale.ts'
 import type { Endpoint } from '../../../client/endpoint.ts'
 import { AuthorityHttp } from '../../../platform/http/authority-http.ts'

@@ -3,7 +3,7 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import { brokenLink } from '@baton/shared/core/mastership/registry/event-chain'
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Cause, type ClusterRecord, EVENTS_MAX, type Evidence, isCause, type Step, stepOfKind } from '../format.ts'
 import { mayStayAway } from '../plan.ts'
 import type { Proven, ProvenCluster } from './proven.ts'

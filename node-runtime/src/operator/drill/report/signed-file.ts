@@ -5,7 +5,7 @@
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { z } from 'zod'
+import * as z from 'zod'
 import { jsonIn } from '../../../platform/text/json-in.ts'
 import { type SigningKey, signWith } from '../../../setup/identity/signing-key.ts'
 import { type Evidence, evidenceSchema, FORMAT } from '../format.ts'

@@ -2,7 +2,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { z } from 'zod'
+import * as z from 'zod'
 import { OLDER_JOURNAL, VOTE_JOURNAL } from '../../../daemon/links/vote-journal.ts'
 import type { LoggedVote } from './evidence.ts'
 

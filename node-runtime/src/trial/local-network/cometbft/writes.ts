@@ -1,6 +1,6 @@
 /** A client that writes one key after the other to a CometBFT chain, and remembers what was confirmed. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { z } from 'zod'
+import * as z from 'zod'
 import { USER_AGENT } from '../../../platform/program/version.ts'
 import type { CometbftChain } from './chain.ts'
 
