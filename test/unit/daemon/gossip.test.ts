@@ -73,6 +73,14 @@ test('the next proposer gets the first transaction at once, and those right afte
   expect(frames).toEqual(['c2-a: 1', 'c2-a: 3'])
 })
 
+test('[FL6] transactions that are spread together reach the proposer in one frame', () => {
+  const { gossip, mempool, frames } = gossiping()
+  const all = [ofBytes(100), ofBytes(100), ofBytes(100)]
+  for (const signed of all) mempool.add(signed)
+  gossip.spread(...all)
+  expect(frames).toEqual(['c2-a: 3'])
+})
+
 test('the other masters get a transaction only if it still waits after a moment, and nobody gets it twice', () => {
   const { frames, mempool, submit } = gossiping()
   const executed = submit()
@@ -168,12 +176,30 @@ describe('under load', () => {
 
   test('[FL6 LE32] a transaction that is larger than the room leaves it to those of other keys', () => {
     const { submit, execute, sentTo } = loaded(0)
-    const large = [submit(BLOCK_BYTES + 1), submit(BLOCK_BYTES + 1), submit(BLOCK_BYTES + 1)]
+    const large = submit(BLOCK_BYTES + 1)
     const small = submit(100, 'another key')
     execute([], THIRD)
-    expect(sentTo(THIRD).map(({ length }) => length)).toEqual(
-      [large[0]!, small, large[1]!].map(({ bytes }) => bytes.length),
-    )
+    expect(sentTo(THIRD)).toEqual([large.bytes, small.bytes])
+  })
+
+  test('[FL6] a burst on a narrow link stays with its cluster while a small transaction starts the other proposers', () => {
+    const { submit, execute, sentTo } = loaded(0)
+    execute([], SELF)
+    const burst = [submit(BLOCK_BYTES / 2), submit(BLOCK_BYTES / 2), submit(100)]
+    const small = submit(101, 'another key')
+    execute([], THIRD)
+    vi.advanceTimersByTime(2 * BLOCK_MS)
+    expect([sentTo(THIRD), sentTo(SECOND)]).toEqual([[small.bytes], [small.bytes]])
+    execute([small], SECOND)
+    expect(sentTo(SECOND)).toContain(burst[0]!.bytes)
+  })
+
+  test('[FL6] all masters get such a burst after a rotation without a block of its cluster', () => {
+    const { submit, execute, sentTo } = loaded(0)
+    execute([], SELF)
+    const [first] = [submit(BLOCK_BYTES / 2), submit(BLOCK_BYTES / 2), submit(100, 'another key')]
+    for (const _ of [1, 2, 3, 4]) execute([], SECOND)
+    expect(sentTo(THIRD)).toContain(first.bytes)
   })
 
   test('[FL6] when no block comes in time, all masters get an equal part of a block, and no more', () => {

@@ -149,3 +149,13 @@ test('[LE32] keys that fill every block with one transaction each keep no second
   }
   expect(own.filter(({ id }) => mempool.get(id)).length).toBe(0)
 })
+
+test('[LE32] another key does not wait for a burst whose end was in the block of another proposer', () => {
+  const mempool = emptyMempool()
+  const burst = Array.from({ length: 20 }, () => of(STRANGER, 1, 30_000))
+  for (const signed of burst) mempool.add(signed)
+  mempool.remove(burst.slice(-5).map(({ id }) => id))
+  const small = of(publicKey(100))
+  mempool.add(small)
+  expect(mempool.next(2 as Height, 32_000).map(({ id }) => id)).toEqual([burst[0]!.id, small.id])
+})

@@ -39,6 +39,7 @@ function submissionsOf(
   const mempool = new Mempool()
   const sent: PeerMessage[] = []
   const spread: Hash[] = []
+  const batches: number[] = []
   const store = new MemoryStore()
   const node = { is: host }
   let height = 0
@@ -50,7 +51,10 @@ function submissionsOf(
     reader: store,
     verifier: ed25519Verifier(),
     send: (_, message) => sent.push(message) > 0,
-    spread: ({ id }) => spread.push(id),
+    spread(...all) {
+      spread.push(...all.map(({ id }) => id))
+      batches.push(all.length)
+    },
     hasWork: () => {},
     whyNoRoom: () => whyNoRoom,
   })
@@ -64,7 +68,7 @@ function submissionsOf(
     submissions.executed(height as Height, receipts)
     return receipts
   }
-  return { submissions, mempool, sent, spread, node, execute }
+  return { submissions, mempool, sent, spread, batches, node, execute }
 }
 
 const asked = (message: PeerMessage | undefined) => {
@@ -395,4 +399,16 @@ test("[LE32 FL1] a follower lets other keys pass one key's burst, and keeps the 
   for (const request of requests) submissions.onPeer(master.node, { t: 'submitResult', request, outcome })
   submit(await put('e'))
   expect(lanes()).toEqual(['chain'])
+})
+
+test('[FL6] a new master passes on together what has waited for it, in batches of 16 and also if one is refused', async () => {
+  const { submissions, batches, node } = submissionsOf(standby)
+  const waiting = await Promise.all(Array.from({ length: 21 }, (_, n) => put(`waits-${n}`)))
+  const forged = waiting.at(-1)!.bytes
+  forged[forged.length - 40]! ^= 1
+  const answers = waiting.map(({ bytes }) => submissions.submit(bytes).catch(({ code }) => code))
+  node.is = master
+  submissions.mastershipChanged()
+  await answers.at(-1)
+  await expect.poll(() => batches).toEqual([16, 4])
 })

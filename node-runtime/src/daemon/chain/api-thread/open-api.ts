@@ -37,10 +37,16 @@ interface Services {
 
 /** Reads of the chain and the state ask anew. This is for all other answers. */
 const STALE_LOOK_MS = 250
+/** For this long after a suspicion, the search index leaves the processors to the takeover. */
+const TAKEOVER_MS = 1_000
 const END_MS = 4_000
 
 export function openApi(node: Node, { status, transactions, disk, repair }: Services): Api {
   const { config, log, metrics, refusals, work, carried, slices, state, fail } = node
+  let suspectedAt = Number.NEGATIVE_INFINITY
+  node.onEvent('suspected', () => {
+    suspectedAt = node.clock.now()
+  })
   let used = performance.eventLoopUtilization()
   let thread: ApiThread | null = null
   let told: Stale | null | undefined
@@ -85,7 +91,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
       const { utilization } = performance.eventLoopUtilization(used)
       used = performance.eventLoopUtilization()
       return {
-        isBusy: utilization > LIMITS.indexBusyPart,
+        isBusy: utilization > LIMITS.indexBusyPart || node.clock.now() < suspectedAt + TAKEOVER_MS,
         room: disk.room,
         isInSyncSet: state().election.role.kind === 'master' || status.isStandby(),
       }

@@ -3,10 +3,11 @@
  * others see them for the first time in that block. All masters get a transaction that is overdue.
  */
 
-import type { Hash, Height, NodeId, Round } from '@baton/shared/base/ids'
+import type { Hash, Height, NodeId, PublicKey, Round } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { proposer } from '@baton/shared/core/chain/consensus/proposer'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import { WINDOWS_PER_BLOCK } from '@baton/shared/core/node/peers/traffic'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { votersOf } from '@baton/shared/core/node/voters'
 import { type FramePorts, type Gossiped, GossipFrames } from './gossip-frames.ts'
@@ -14,6 +15,7 @@ import type { Mempool } from './mempool.ts'
 
 /** Transactions that follow another one within this time share a frame. */
 const GATHER_MS = 3
+const NO_KEYS: ReadonlySet<PublicKey> = new Set()
 
 export interface GossipPorts extends FramePorts {
   /** See `nextProposer`. */
@@ -49,6 +51,8 @@ export class Gossip {
   readonly #own = new Map<Hash, Own>()
   #fresh: Own[] = []
   readonly #unspread = new Set<Own>()
+  /** Those that FL7 would send to a site once. */
+  readonly #large = new Set<Own>()
   /** Null: the next flush looks at everything that waits. */
   #turn: Turn | null = null
   /** How much has gone to all masters since the last block. */
@@ -70,17 +74,20 @@ export class Gossip {
   }
 
   /** MB21: a transaction that is spread again counts as sent to nobody, and as taking no room at the proposer. */
-  spread(signed: SignedTransaction): void {
+  spread(...transactions: readonly SignedTransaction[]): void {
     const since = performance.now()
-    const work = this.#ports.mempool.workOf(signed.id)
-    const own = { signed, work, since, block: this.#blocks, sentTo: new Set<NodeId>() }
-    if (this.#own.has(signed.id)) this.#turn = null
-    this.#drop(signed.id)
-    this.#own.set(signed.id, own)
-    this.#unspread.add(own)
-    this.#fresh.push(own)
+    for (const signed of transactions) {
+      const work = this.#ports.mempool.workOf(signed.id)
+      const own = { signed, work, since, block: this.#blocks, sentTo: new Set<NodeId>() }
+      if (this.#own.has(signed.id)) this.#turn = null
+      this.#drop(signed.id)
+      this.#own.set(signed.id, own)
+      this.#unspread.add(own)
+      this.#fresh.push(own)
+      if (signed.bytes.length > LIMITS.unnamedBlockBytes) this.#large.add(own)
+    }
     if (since - this.#flushedAt >= GATHER_MS) this.flush()
-    else if (this.#fresh.length === 1) this.#flushIn(GATHER_MS)
+    else if (this.#fresh.length === transactions.length) this.#flushIn(GATHER_MS)
   }
 
   /** Sends what is due. Call it when the next proposer may have changed. */
@@ -94,8 +101,9 @@ export class Gossip {
     const isNewTurn = this.#turn?.proposer !== next
     if (this.#turn === null || isNewTurn) this.#turn = this.#newTurn(next)
     if (fresh.length > 0) this.#flushedAt = now
-    this.#sendToProposer(this.#turn, isNewTurn ? this.#inTurn(this.#turn) : fresh)
-    this.#spreadOverdue(this.#turn, now)
+    const burst = this.#burstKeys(this.#turn)
+    this.#sendToProposer(this.#turn, isNewTurn ? this.#inTurn(this.#turn) : fresh, burst)
+    this.#spreadOverdue(this.#turn, now, burst)
   }
 
   /** @param isOwn this cluster has proposed the block */
@@ -139,6 +147,7 @@ export class Gossip {
     this.#frames.stop()
     this.#own.clear()
     this.#unspread.clear()
+    this.#large.clear()
     this.#fresh = []
   }
 
@@ -166,14 +175,25 @@ export class Gossip {
     }
   }
 
+  /**
+   * A narrow link would carry a burst twice, as gossip and in a block, while small writes wait behind it. So the burst waits for the turns of this
+   * cluster, as long as a small transaction makes the other proposers take theirs.
+   */
+  #burstKeys({ blockBytes }: Turn): ReadonlySet<PublicKey> {
+    if (this.#large.size < 2) return NO_KEYS
+    const bulky = [...this.#large].filter(({ signed }) => signed.bytes.length * WINDOWS_PER_BLOCK > blockBytes)
+    const keys = new Set(bulky.map(keyOf))
+    return bulky.length > 1 && this.#own.values().some((own) => !keys.has(keyOf(own))) ? keys : NO_KEYS
+  }
+
   /** What the proposer has from earlier turns takes room too. */
-  #sendToProposer(turn: Turn, waiting: Iterable<Own>): void {
+  #sendToProposer(turn: Turn, waiting: Iterable<Own>, burst: ReadonlySet<PublicKey>): void {
     const { mempool, masters } = this.#ports
     if (turn.proposer === null || turn.room <= 0 || !masters().includes(turn.proposer)) return
     const chosen: Own[] = []
     for (const own of waiting) {
       const { id, bytes } = own.signed
-      if (mempool.get(id) === undefined || mempool.isProposed(id)) continue
+      if (mempool.get(id) === undefined || mempool.isProposed(id) || burst.has(keyOf(own))) continue
       chosen.push(own)
       const part = partOf(bytes.length, own.work, turn.blockBytes)
       // As in a block, a first transaction that is too large leaves the room to the others.
@@ -184,7 +204,7 @@ export class Gossip {
     this.#frames.send(turn.proposer, chosen)
   }
 
-  #spreadOverdue(turn: Turn, now: number): void {
+  #spreadOverdue(turn: Turn, now: number, burst: ReadonlySet<PublicKey>): void {
     const { mempool, masters, blockMs } = this.#ports
     const rotation = masters().length + 1
     const stalledAt = this.#executedAt + blockMs()
@@ -199,6 +219,7 @@ export class Gossip {
         this.#flushIn(leftMs)
         break
       }
+      if (!hasNoTurn && burst.has(keyOf(own))) continue
       this.#unspread.delete(own)
       if (mempool.get(own.signed.id) === undefined) continue
       overdue.push(own)
@@ -209,7 +230,9 @@ export class Gossip {
 
   #drop(id: Hash): void {
     const own = this.#own.get(id)
-    if (own !== undefined) this.#unspread.delete(own)
+    if (own === undefined) return
+    this.#unspread.delete(own)
+    this.#large.delete(own)
     this.#own.delete(id)
   }
 
@@ -217,6 +240,10 @@ export class Gossip {
     clearTimeout(this.#timer)
     this.#timer = setTimeout(() => this.flush(), Math.ceil(ms))
   }
+}
+
+function keyOf({ signed }: Own): PublicKey {
+  return signed.transaction.sender
 }
 
 function partOf(bytes: number, actions: number, blockBytes: number): number {

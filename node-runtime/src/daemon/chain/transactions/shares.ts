@@ -41,7 +41,8 @@ interface Share {
 
 interface Sender {
   readonly share: Share
-  waiting: number
+  /** By their start. */
+  readonly places: Set<Place>
   /** Where its next transaction starts. */
   end: number
 }
@@ -65,7 +66,7 @@ export class Shares {
 
   add(signed: SignedTransaction): Place {
     const key = signed.transaction.sender
-    const sender = this.#senders.get(key) ?? { share: this.#shareOf(key), waiting: 0, end: 0 }
+    const sender = this.#senders.get(key) ?? { share: this.#shareOf(key), places: new Set(), end: 0 }
     const { share } = sender
     const work = this.#demands.workOf(signed)
     const cost = Math.max(work, signed.bytes.length / BYTES_PER_ACTION)
@@ -75,7 +76,7 @@ export class Shares {
     share.bytes += signed.bytes.length
     share.end += cost
     sender.end = place.start + cost
-    if (sender.waiting++ === 0) share.keys++
+    if (sender.places.add(place).size === 1) share.keys++
     this.#senders.set(key, sender)
     this.#shares.set(share.name, share)
     return place
@@ -88,10 +89,12 @@ export class Shares {
     share.places.delete(place)
     share.sorted = null
     share.start += place.cost
-    this.keepTurn(place)
+    // Another proposer may have taken the end of a burst. The turn must not jump there, or other keys would wait behind all the rest.
+    this.keepTurn(sender.places.values().next().value!)
+    sender.places.delete(place)
     share.bytes -= place.signed.bytes.length
     if (share.places.size === 0) this.#shares.delete(share.name)
-    if (--sender.waiting > 0) return
+    if (sender.places.size > 0) return
     this.#senders.delete(key)
     // Otherwise keys that come and go would all start at the same point, before every second transaction of a key.
     share.newcomers += place.cost / share.keys--

@@ -44,8 +44,8 @@ export interface SubmissionPorts {
   readonly verifier: Verifier
   readonly mempool: Mempool
   readonly send: (to: NodeId, message: PeerMessage) => boolean
-  /** Called when a transaction of a client of this cluster has entered the mempool: the other masters need it too. */
-  readonly spread: (signed: SignedTransaction) => void
+  /** Called when transactions of this cluster's clients have entered the mempool: the other masters need them too. */
+  readonly spread: (...transactions: readonly SignedTransaction[]) => void
   readonly hasWork: () => void
   /** Why the chain has stalled, or null. */
   readonly whyStalled?: () => string | null
@@ -60,6 +60,8 @@ export interface SubmissionPorts {
 /** A client waits this long; a switch takes about a second. */
 const WAIT_MS = 20_000
 const SWEEP_MS = 250
+/** A new master gathers up to so many of the transactions that have waited for it. */
+const GATHERED_MAX = 16
 
 export class Submissions {
   readonly #ports: SubmissionPorts
@@ -74,6 +76,9 @@ export class Submissions {
   /** A message of gossip counts as at least this, so that small ones cannot take all places in the queue of the time slices. */
   readonly #gossipLeastBytes: number
   #held = 0
+  /** How many transactions that have waited for this master are still being admitted, and those that have entered the mempool meanwhile. */
+  #takingIn = 0
+  readonly #entered: SignedTransaction[] = []
   /** The master has as many forwarded submissions as it accepts at once. The others wait for its answers. */
   #isMasterFull = false
   #isSweeping = false
@@ -372,7 +377,7 @@ export class Submissions {
 
   /** Puts a transaction into this master's mempool. Returns the answer if it is already executed and held, else null. */
   async #accept(signed: SignedTransaction): Promise<Submitted | null> {
-    const { hash, state, verifier, mempool, spread, hasWork } = this.#ports
+    const { hash, state, verifier, mempool } = this.#ports
     if (mempool.get(signed.id) !== undefined) return null
     const bound = this.#bound()
     // LE54: an overrun counts against the sender, so a module gets only transactions with valid signatures.
@@ -389,11 +394,16 @@ export class Submissions {
     if (bound === undefined) requireValid(signed, await verifyTransactions(hash, verifier, [signed]))
     const entered = this.#enter(signed)
     if (entered === 'full') throw full()
-    if (entered === 'added') {
-      spread(signed)
-      hasWork()
-    }
+    if (entered === 'added') this.#entered.push(signed)
+    this.#announce()
     return null
+  }
+
+  /** FL6: after a failover, the first transaction alone would start a block, and those right behind it would wait for a second one. */
+  #announce(): void {
+    if (this.#entered.length < (this.#takingIn > 0 ? GATHERED_MAX : 1)) return
+    this.#ports.spread(...this.#entered.splice(0))
+    this.#ports.hasWork()
   }
 
   /**
@@ -531,6 +541,7 @@ export class Submissions {
   #takeIn(waiting: Waiting): void {
     const signed = waiting.clients[0]!.signed
     waiting.isTakenIn = true
+    this.#takingIn++
     this.#accept(signed)
       .then(
         (done) => {
@@ -544,6 +555,8 @@ export class Submissions {
       )
       .finally(() => {
         waiting.isTakenIn = false
+        this.#takingIn--
+        this.#announce()
       })
   }
 }

@@ -67,7 +67,7 @@ export function acceptTransactions(node: Node, disk: Pick<DiskRoomWatch, 'refusa
     verifier,
     mempool,
     send,
-    spread: (signed) => gossip.spread(signed),
+    spread: (...all) => gossip.spread(...all),
     hasWork() {
       filler.arrived()
       enqueue({ kind: 'work' })

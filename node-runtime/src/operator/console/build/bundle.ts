@@ -71,8 +71,9 @@ const usedMembers: Plugin = {
     const limits: Readonly<Record<string, unknown>> = LIMITS
     onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
       loader: path.endsWith('x') ? 'tsx' : 'ts',
-      contents: readFileSync(path, 'utf8')
-        .replace(/\bLIMITS\.(\w+)/g, (all, name) => (typeof limits[name] === 'number' ? String(limits[name]) : all)),
+      contents: readFileSync(path, 'utf8').replace(/\bLIMITS\.(\w+)/g, (all, name) =>
+        typeof limits[name] === 'number' ? String(limits[name]) : all,
+      ),
     }))
   },
 }

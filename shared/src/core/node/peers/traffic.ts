@@ -15,7 +15,7 @@ const CHAIN: Traffic = { lane: 'chain' }
 const BACKGROUND: Traffic = { lane: 'background', yields: true }
 const REPEATED: Traffic = { ...URGENT, repeated: true }
 /** A block crosses a link in about so many round trips. */
-const WINDOWS_PER_BLOCK = 4
+export const WINDOWS_PER_BLOCK = 4
 
 /** @param feed gives the node an input */
 export function trafficOf(
