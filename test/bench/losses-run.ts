@@ -14,10 +14,10 @@ const BEFORE_MS = 5_000
 const AFTER_MS = 4_000
 const LOSS_MS_MAX = 60_000
 
-const [{ strike, isFailover }, folder] = [LOSSES[process.argv[2]!]!, process.argv[3]!]
+const [{ strike, isFailover, prepare }, folder] = [LOSSES[process.argv[2]!]!, process.argv[3]!]
 const wires = await Namespaces.open()
 await wires.change([...BETWEEN_SITES, 'xz', 'zx', 'yz', 'zy'], { delayMs: 15 })
-const network = await SitesNetwork.start(wires, folder, { preset: 'lan', isIdle: true })
+const network = await SitesNetwork.start(wires, folder, { preset: 'lan', isIdle: true, prepare })
 const urls = [MASTER, STANDBY].map((name) => network.files.nodes.find(({ node }) => node === name)!.apiAddress)
 const { writes, stop } = await steadyWriter(network, urls, WRITES_PER_SECOND)
 // The loss meets a write at any point.

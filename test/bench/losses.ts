@@ -1,7 +1,13 @@
 /** What each loss that needs no operator costs a client, and what its return costs: four members of two nodes at two sites, with the preset `lan`. It needs what the tests of sites need, and etcd. */
 import { join } from 'node:path'
+import type { NetworkFiles } from '../../node-runtime/src/operator/network/init.ts'
+import {
+  installFaultyApplication,
+  makeWrong,
+  putRight,
+} from '../../node-runtime/src/trial/local-network/wrong-application.ts'
 import { AROUND_X, BETWEEN_SITES } from '../support/sites/faults.ts'
-import type { SitesNetwork } from '../support/sites/network.ts'
+import type { Layout, SitesNetwork } from '../support/sites/network.ts'
 import type { Way } from '../support/sites/places.ts'
 import { runAlone } from '../support/sites/run-alone.ts'
 import type { MasterFault } from './client-outage.ts'
@@ -10,7 +16,7 @@ import { etcdOutages, inFolder, needEtcd } from './peers.ts'
 import type { Row } from './rows.ts'
 import { median } from './statistics.ts'
 
-interface Loss {
+interface Loss extends Pick<Layout, 'prepare'> {
   /** Resolves with what brings the lost part back. */
   readonly strike: (network: SitesNetwork) => Promise<() => unknown>
   /** The standby of c1 takes over. */
@@ -71,6 +77,18 @@ export const LOSSES: Readonly<Record<string, Loss>> = {
     },
     isFailover: true,
   },
+  "the master's correct results": {
+    prepare: (files) => installFaultyApplication(masterIn(files)),
+    async strike(network) {
+      makeWrong(masterIn(network.files))
+      return async () => {
+        await network.kill(MASTER)
+        putRight(masterIn(network.files))
+        network.start(MASTER)
+      }
+    },
+    isFailover: true,
+  },
   'master and standby of another member': { strike: (network) => freeze(network, ['c2-n1', 'c2-n2']) },
   'the control plane': { strike: (network) => cut(network, ['xz', 'zx', 'yz', 'zy']) },
 }
@@ -101,6 +119,10 @@ export function lossRows(figures: LossFigures): Row[] {
     ]
     return { what: `lost: ${name}`, measured: all.flat().join('; ') }
   })
+}
+
+function masterIn({ nodes }: NetworkFiles) {
+  return nodes.find(({ node }) => node === MASTER)!
 }
 
 async function freeze(network: SitesNetwork, nodes: readonly string[]) {

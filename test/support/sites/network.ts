@@ -39,6 +39,8 @@ export interface Layout {
   readonly preset?: TimingPreset
   /** For a measurement with a client of its own: the sites have no clients, and the nodes no journal of their votes. */
   readonly isIdle?: true
+  /** Changes the files before any process starts. */
+  readonly prepare?: ((files: NetworkFiles) => void) | undefined
 }
 
 const RELAY = `${addressOf('z')}:7400`
@@ -86,6 +88,7 @@ export class SitesNetwork {
       settings: { voteJournal: !isIdle },
       worker: await bundledWorker(),
     })
+    layout.prepare?.(files)
     const network = new SitesNetwork(wires, files)
     const options = ['--authority-key', files.authorityKeyFile, '--listen', CONTROL_PLANE]
     network.#start('control-plane', 'z', ['control-plane', 'run', join(folder, 'control-plane'), ...options])
