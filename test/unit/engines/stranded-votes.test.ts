@@ -71,21 +71,28 @@ test.each([
   expect(sign).not.toHaveBeenCalled()
 })
 
-test('[SG15] a vote that could not be signed again is tried again only after 5 s', async () => {
-  const round_state = { 'height/round/step': `${request.height}/0/6`, height_vote_set: [] }
-  const daemon = createServer((_, response) => response.end(JSON.stringify({ result: { round_state } })))
-  await once(daemon.listen(0, '127.0.0.1'), 'listening')
-  const clock = vi.spyOn(performance, 'now')
-  onTestFinished(() => void [clock.mockRestore(), daemon.close()])
-  const { stranded, sign } = strandedVotes({ url: `http://127.0.0.1:${(daemon.address() as AddressInfo).port}` })
-  const counts = []
-  for (const at of [0, 2_000, 2_500, 6_999, 7_000]) {
-    clock.mockReturnValue(at)
-    await stranded.look(request.height - 1, true)
-    counts.push(sign.mock.calls.length)
-  }
-  expect(counts).toEqual([0, 1, 1, 1, 2])
-})
+test.each(['is refused', 'throws'])(
+  '[SG15] a repeated signature that %s is tried again only after 5 s',
+  async (how) => {
+    const round_state = { 'height/round/step': `${request.height}/0/6`, height_vote_set: [] }
+    const daemon = createServer((_, response) => response.end(JSON.stringify({ result: { round_state } })))
+    await once(daemon.listen(0, '127.0.0.1'), 'listening')
+    const clock = vi.spyOn(performance, 'now')
+    onTestFinished(() => void [clock.mockRestore(), daemon.close()])
+    const { stranded, sign } = strandedVotes({
+      url: `http://127.0.0.1:${(daemon.address() as AddressInfo).port}`,
+      log: { warn() {} } as never,
+    })
+    if (how === 'throws') sign.mockRejectedValue(new Error('the signer has failed'))
+    const counts = []
+    for (const at of [0, 2_000, 2_500, 6_999, 7_000]) {
+      clock.mockReturnValue(at)
+      await stranded.look(request.height - 1, true)
+      counts.push(sign.mock.calls.length)
+    }
+    expect(counts).toEqual([0, 1, 1, 1, 2])
+  },
+)
 
 test.each([
   ['has more than two thirds of the prevotes in its own step', {}, 1],
@@ -93,10 +100,19 @@ test.each([
   ['still waits for the proposal', { step: 3 }, 0],
   ['counts the prevotes', { step: 5 }, 0],
   ['belongs to a standby', { isMaster: false }, 0],
+  ['has a cluster that has precommitted meanwhile', { rule: 'refuse' }, 0],
+  ['has asked for a precommit meanwhile', { last: 'precommit' }, 0],
 ])(
   '[SG15] a precommit for no block goes only to a daemon that would never ask: one that %s',
   async (_, given, count) => {
-    const { power, step, isMaster } = { power: 3, step: 4, isMaster: true, ...given }
+    const { power, step, isMaster, rule, last } = {
+      rule: 'sign',
+      last: 'prevote',
+      power: 3,
+      step: 4,
+      isMaster: true,
+      ...given,
+    }
     const bytes = recorded('prevote')
     const { request: prevote } = readAsk(bytes) as SignAsk
     const { height, round } = prevote
@@ -107,8 +123,8 @@ test.each([
     const clock = vi.spyOn(performance, 'now')
     onTestFinished(() => void [clock.mockRestore(), daemon.close()])
     const url = `http://127.0.0.1:${(daemon.address() as AddressInfo).port}`
-    const { stranded, sign } = strandedVotes({ url, lastSigned: () => prevote, ruleFor: () => 'sign' })
-    await stranded.inTurnWith(refuse)(bytes)
+    const { stranded, sign } = strandedVotes({ url, lastSigned: () => prevote, ruleFor: () => rule as 'sign' })
+    await stranded.inTurnWith(refuse)(recorded(last))
     for (const at of [0, 2_000, 2_500]) {
       clock.mockReturnValue(at)
       await stranded.look(height - 1, isMaster)

@@ -174,6 +174,7 @@ export async function undecidedVotesOf(url: string, address: string): Promise<Un
   const state = roundsSchema.parse(await get(`${url}/consensus_state`)).result.round_state
   const [height = 0, present, step] = state['height/round/step'].split('/').map(Number)
   const bits = state.height_vote_set.find(({ round }) => round === present)?.prevotes_bit_array
+  // No route has the votes of a running round as fields. Versions 0.38 to 1.0 all show their power as `BA{3:xx_} 2/3 = 0.67`.
   const [, power, total] = / (\d+)\/(\d+) = /.exec(bits ?? '') ?? []
   // A vote is shown as `Vote{INDEX:ADDRESS HEIGHT/ROUND/…`, with the first six bytes of the address.
   const isOwn = (vote: string) => vote.includes(`:${address.slice(0, 12)} `)

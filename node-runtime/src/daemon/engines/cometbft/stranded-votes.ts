@@ -17,6 +17,26 @@ import { extensionsEnabledAt, peerAddressOf, undecidedVotesOf } from './rpc.ts'
 const ON_THE_WAY_MS = 2_000
 const HAND_AGAIN_MS = 5_000
 
+/** Why a master gives its daemon a vote, and which decisions of the sign rules allow a signature for that. */
+const PURPOSES = {
+  late: {
+    allowed: ['sign', 'repeat'],
+    event: 'engine-vote-late',
+    what: 'the vote that it asked for before the takeover',
+  },
+  stranded: {
+    allowed: ['repeat'],
+    event: 'engine-votes-handed',
+    what: 'the votes that an earlier master has signed and could not send',
+  },
+  nil: {
+    allowed: ['sign'],
+    event: 'engine-votes-handed',
+    what: 'a precommit for no block, to end a round in which it waited in vain',
+  },
+}
+type Purpose = keyof typeof PURPOSES
+
 export interface StrandedPorts {
   readonly url: string
   /** Of the validator. */
@@ -31,7 +51,7 @@ export interface StrandedPorts {
   readonly shown: () => readonly Shown[]
   /** The address at which the daemon listens for peers; null if its configuration is not on this host. */
   readonly listenAddress: () => string | null
-  /** Called once for each height at which the daemon has taken votes. */
+  /** Called once for each height at which the daemon has taken stranded votes, and for each round that was given up. */
   readonly onHanded: () => void
   readonly log: Log
 }
@@ -41,9 +61,8 @@ export class StrandedVotes {
   /** The cluster's last signature, and since when this node knows it. */
   #last: { readonly place: SignPlace; readonly since: number } | null = null
   #lacksVote = false
-  #handedAt = Number.NEGATIVE_INFINITY
+  readonly #triedAt = { late: -Infinity, stranded: -Infinity, nil: -Infinity }
   #handedHeight = 0
-  #gaveUpAt = Number.NEGATIVE_INFINITY
   /** The daemon's last request that was no ping, and its answer. */
   #asked: { readonly bytes: Uint8Array; readonly answer: Uint8Array } | null = null
   /** The cluster takes one request at a time. */
@@ -75,26 +94,13 @@ export class StrandedVotes {
 
   /** For a new master: signs the daemon's last request if that is a vote and was refused, and hands the vote over. Never rejects. */
   async signLate(decided: number): Promise<void> {
-    const { ruleFor, sign, log } = this.#ports
-    try {
-      const late = await this.#inTurn(async () => {
-        if (this.#asked === null) return null
-        const { bytes, answer } = this.#asked
-        const { request } = readAsk(bytes) as SignAsk
-        const isOpen = request.step !== 'proposal' && request.height >= decided && voteIn(answer, bytes) === null
-        const vote = isOpen && ['sign', 'repeat'].includes(ruleFor(request)) ? await sign(bytes) : null
-        return vote && { vote, height: request.height }
-      })
-      if (late === null) return
-      await this.#deliver(late.height, [late.vote])
-      log.info(
-        { event: 'engine-vote-late', height: late.height },
-        'the engine has got the vote that it asked for before the takeover',
-      )
-    } catch (error) {
-      const sentence = `the engine has not got the vote that it asked for before the takeover: ${(error as Error).message}`
-      log.warn({ event: 'engine-vote-lost' }, sentence)
+    const refused = () => {
+      if (this.#asked === null) return null
+      const { bytes, answer } = this.#asked
+      const { step, height } = requestIn(bytes)
+      return step !== 'proposal' && height >= decided && voteIn(answer, bytes) === null ? bytes : null
     }
+    await this.#give('late', decided + 1, [refused])
   }
 
   /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
@@ -137,27 +143,12 @@ export class StrandedVotes {
 
   /** A precommit for no block is always allowed after a prevote, and lets the daemon go on to the next round. If it does not arrive, it is stranded like any vote. */
   async #giveUpRound(place: SignPlace): Promise<void> {
-    const { ruleFor, sign, log } = this.#ports
-    const { height, round } = place
-    if (place.step !== 'prevote' || performance.now() - this.#gaveUpAt < HAND_AGAIN_MS) return
-    try {
-      const vote = await this.#inTurn(async () => {
-        if (this.#asked === null || comparePlaces((readAsk(this.#asked.bytes) as SignAsk).request, place) !== 0)
-          return null
-        const bytes = nilPrecommitFor(this.#asked.bytes)
-        if (ruleFor((readAsk(bytes) as SignAsk).request) !== 'sign') return null
-        this.#gaveUpAt = performance.now()
-        return sign(bytes)
-      })
-      if (vote === null) return
-      await this.#deliver(height, [vote])
-      this.#ports.onHanded()
-      const sentence = `the engine waited in vain in round ${round} of height ${height}, and has got a precommit for no block`
-      log.info({ event: 'engine-votes-handed', height }, sentence)
-    } catch (error) {
-      const sentence = `the engine does not take a precommit for height ${height}: ${(error as Error).message}`
-      log.warn({ event: 'engine-votes-refused', height }, sentence)
+    if (place.step !== 'prevote' || performance.now() - this.#triedAt.nil < HAND_AGAIN_MS) return
+    const precommit = () => {
+      const bytes = this.#asked?.bytes
+      return bytes && comparePlaces(requestIn(bytes), place) === 0 ? nilPrecommitFor(bytes) : null
     }
+    if (await this.#give('nil', place.height, [precommit])) this.#ports.onHanded()
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -167,32 +158,46 @@ export class StrandedVotes {
   }
 
   async #hand(height: number): Promise<void> {
-    const { recent, ruleFor, sign, shown, log } = this.#ports
-    if (performance.now() - this.#handedAt < HAND_AGAIN_MS) return
-    const votes = new Set(shown().flatMap((one) => (one.height === height ? one.votes : [])))
-    for (const { bytes, request, signed } of recent.at(height)) {
-      const again = async () => {
-        if (ruleFor(request) !== 'repeat') return null
-        this.#handedAt = performance.now()
-        return sign(bytes)
-      }
-      const vote = signed ?? (await this.#inTurn(again))
-      if (vote !== null) votes.add(Buffer.from(vote).toString('base64'))
+    const { recent, shown, onHanded } = this.#ports
+    if (performance.now() - this.#triedAt.stranded < HAND_AGAIN_MS) return
+    const votes = [
+      ...shown().flatMap((one) => (one.height === height ? one.votes.map((vote) => Buffer.from(vote, 'base64')) : [])),
+      ...recent.at(height).map(({ bytes, signed }) => signed ?? (() => bytes)),
+    ]
+    if (!(await this.#give('stranded', height, votes)) || height === this.#handedHeight) return
+    this.#handedHeight = height
+    onHanded()
+  }
+
+  /**
+   * Signs, delivers and logs. Returns whether the daemon has taken a vote. Never rejects.
+   * @param height replaced by that of a request that is signed here
+   * @param wanted each is a signed vote, or chooses a request once the daemon's earlier ones are answered
+   */
+  async #give(purpose: Purpose, height: number, wanted: readonly (Uint8Array | (() => Uint8Array | null))[]) {
+    const { ruleFor, sign, log } = this.#ports
+    const { allowed, event, what } = PURPOSES[purpose]
+    const signIfAllowed = async (bytes: Uint8Array | null) => {
+      if (bytes === null || !allowed.includes(ruleFor(requestIn(bytes)))) return null
+      height = requestIn(bytes).height
+      this.#triedAt[purpose] = performance.now()
+      return sign(bytes)
     }
-    if (votes.size === 0) return
-    this.#handedAt = performance.now()
     try {
-      await this.#deliver(
-        height,
-        [...votes].map((vote) => Buffer.from(vote, 'base64')),
-      )
-      if (height !== this.#handedHeight) this.#ports.onHanded()
-      this.#handedHeight = height
-      const sentence = `the engine has got the votes for height ${height} that an earlier master has signed and could not send`
-      log.info({ event: 'engine-votes-handed', height }, sentence)
+      const votes: Uint8Array[] = []
+      for (const one of wanted) {
+        const vote = typeof one === 'function' ? await this.#inTurn(() => signIfAllowed(one())) : one
+        if (vote !== null && votes.every((other) => Buffer.compare(other, vote) !== 0)) votes.push(vote)
+      }
+      if (votes.length === 0) return false
+      this.#triedAt[purpose] = performance.now()
+      await this.#deliver(height, votes)
+      log.info({ event, height }, `at height ${height}, the engine has got ${what}`)
+      return true
     } catch (error) {
-      const sentence = `the engine does not take the votes for height ${height} that an earlier master has signed (${(error as Error).message}): the chain waits until the engine of that node has peers again`
+      const sentence = `at height ${height}, the engine has not got ${what} (${(error as Error).message}): the chain may wait until the engine of the earlier master has peers again`
       log.warn({ event: 'engine-votes-refused', height }, sentence)
+      return false
     }
   }
 
@@ -209,4 +214,8 @@ export class StrandedVotes {
     const hasExtensions = await extensionsEnabledAt(url, height).catch(() => true)
     await handVotes({ host, port: address.port }, hasExtensions ? votes : votes.map(withoutExtensionSignature))
   }
+}
+
+function requestIn(bytes: Uint8Array): SignRequest {
+  return (readAsk(bytes) as SignAsk).request
 }
