@@ -8,6 +8,7 @@ import { checkHsm } from '../../../node-runtime/src/daemon/engines/cometbft/chec
 import { standInKey, validatorKeyOf } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { HsmKey } from '../../../node-runtime/src/daemon/engines/hsm/hsm-key.ts'
 import { formatKeyUri, type HsmObject, parseKeyUri } from '../../../node-runtime/src/daemon/engines/hsm/key-uri.ts'
+import { acceptedSign } from '../../../node-runtime/src/daemon/engines/hsm/wrong-pins.ts'
 import { keyUri, MODULE, PIN, shimIn, softHsm } from '../../support/engines/softhsm.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -24,9 +25,14 @@ beforeEach(() => {
   return () => vi.unstubAllEnvs().restoreAllMocks()
 })
 
+function ownFiles() {
+  set('node.key', 'the key of the node')
+  return { dataFolder: join(folder, 'data'), keyFile: join(folder, 'node.key') }
+}
+
 async function tested(more: Partial<HsmObject> = {}, validator = VALIDATOR): Promise<HsmKey> {
   const object = { ...(parseKeyUri(keyUri(join(folder, 'pin'))) as HsmObject), ...more }
-  const key = new HsmKey(object, validator, join(folder, 'data'))
+  const key = new HsmKey(object, validator, ownFiles())
   onTestFinished(() => key.stop())
   await key.test()
   return key
@@ -198,14 +204,23 @@ test('[SG14] a token that reports no count gets three unclear logins, whatever r
   expect([again.problem, logins()]).toEqual([expect.stringContaining('no clear answer to 3 of at most 3 logins'), 4])
   const data = join(folder, 'data')
   const texts = readdirSync(data).map((name) => readFileSync(join(data, name), 'utf8'))
-  expect(texts).toEqual([expect.stringMatching(/^\["[^"]+","[^"]+","accepted \d+ [\d.]+"\]\n$/), '?\n?\n?\n'])
+  expect(texts).toEqual([expect.stringMatching(/^\["[^"]+","[^"]+","accepted [0-9a-f]{2}"\]\n$/), '?\n?\n?\n'])
   set('pin', '161803')
   rmSync(join(data, 'wrong-pins'))
   await again.test()
   expect(again.problem).toBeNull()
+  expect(readFileSync(join(data, 'wrong-pin-signs'), 'utf8').match(/accepted/g)).toHaveLength(1)
 })
 
-test('[SG14] an unclear first login after a restart is repeated, but only with a PIN file that has worked', async () => {
+test('[SG14] the note of an accepted PIN depends on the key of the node, and without a key there is none', () => {
+  const { keyFile } = ownFiles()
+  const first = acceptedSign(PIN, keyFile)
+  set('node.key', 'another key')
+  expect(acceptedSign(PIN, keyFile)).not.toBe(first)
+  expect(acceptedSign(PIN, join(folder, 'missing'))).toBeNull()
+})
+
+test('[SG14] an unclear first login after a restart is repeated, but only with a PIN that has worked, also from a new file', async () => {
   const module = shimIn(folder)
   async function problemAfterOutage() {
     set('login', CKR.FUNCTION_FAILED)
@@ -217,7 +232,10 @@ test('[SG14] an unclear first login after a restart is repeated, but only with a
   expect(await problemAfterOutage()).toContain('no clear answer to 1 of at most 3 logins')
   expect((await tested({ module })).problem).toBeNull()
   expect(await problemAfterOutage()).toBeNull()
+  rmSync(join(folder, 'pin'))
   set('pin', PIN)
+  expect(await problemAfterOutage()).toBeNull()
+  set('pin', '314158')
   expect(await problemAfterOutage()).toContain('no clear answer to 1 of at most 3 logins')
 })
 
@@ -266,7 +284,7 @@ test.each([
 
 test('[SG14] `config check` warns until it has seen the token refuse a PIN, and its advice ends that', async () => {
   const hsm = parseKeyUri(keyUri(join(folder, 'pin'))) as HsmObject
-  const warnings = async () => String(await checkHsm({ hsm, publicKey: VALIDATOR.publicKey }, join(folder, 'data')))
+  const warnings = async () => String(await checkHsm({ hsm, publicKey: VALIDATOR.publicKey }, ownFiles()))
   expect(await warnings()).toContain('once with a wrong one')
   set('pin', '314158')
   await expect(warnings()).rejects.toThrow('has not accepted the PIN')
@@ -316,7 +334,7 @@ test('[SG14] a token that signs only short texts counts as working, and its limi
 test('[SG14] `config check` warns of a token that signs no long extension', async () => {
   const hsm = parseKeyUri(keyUri(join(folder, 'pin'), shimIn(folder))) as HsmObject
   set('longest', 2_048)
-  expect(await checkHsm({ hsm, publicKey: VALIDATOR.publicKey }, join(folder, 'data'))).toContainEqual(
+  expect(await checkHsm({ hsm, publicKey: VALIDATOR.publicKey }, ownFiles())).toContainEqual(
     expect.stringContaining('signs at most 2048 bytes'),
   )
 })

@@ -37,7 +37,7 @@ describe.each(WITH_FAULTS)('a validator of version $version', { timeout: 60_000 
     const { engine, dataFolder } = unpack('signers/hsm/n1')
     assert(isCometbft(engine))
     expect(engine).toMatchObject({ publicKey, hsm: { token: 'validator', object: 'consensus' } })
-    const key = new HsmKey(engine.hsm!, validatorOf(publicKey), dataFolder)
+    const key = new HsmKey(engine.hsm!, validatorOf(publicKey), { dataFolder, keyFile: '' })
     onTestFinished(() => key.stop())
     await key.test()
     expect(key.problem).toContain('has not accepted the PIN')

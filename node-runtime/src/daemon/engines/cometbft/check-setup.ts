@@ -5,7 +5,7 @@ import { dirname } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { outOfReach } from '../../../platform/program/unit-reach.ts'
-import { HsmKey, SLOW } from '../hsm/hsm-key.ts'
+import { HsmKey, type OwnFiles, SLOW } from '../hsm/hsm-key.ts'
 import { lastLineOf } from '../last-line.ts'
 import { missingShare, shardPath, sharePaths } from '../shares/share-paths.ts'
 import { riskySettings } from './chain-support.ts'
@@ -54,7 +54,7 @@ export async function checkHost(config: ValidatorNode): Promise<readonly string[
     riskySettings(homeAt(engine.home)),
     engine.remote === null ? outOfReach(dirname(file), used) : [],
     lacksShare(config) ? `this node cannot sign, because ${missingShare(config.dataFolder)}` : [],
-    await checkHsm(engine, config.dataFolder),
+    await checkHsm(engine, config),
     (needsConfinement(config) ? await testConfinement(config) : null) ?? [],
   ].flat()
 }
@@ -72,11 +72,11 @@ function lacksShare({ engine, dataFolder }: ValidatorNode): boolean {
  */
 export async function checkHsm(
   { hsm, publicKey }: Pick<CometbftConfig, 'hsm' | 'publicKey'>,
-  dataFolder: string,
+  { dataFolder, keyFile }: OwnFiles,
 ): Promise<readonly string[]> {
   if (hsm === undefined) return []
   if (!existsSync(hsm.pinFile)) return [`the HSM token ${hsm.token} is not tested, because there is no ${hsm.pinFile}`]
-  const key = new HsmKey(hsm, validatorOf(publicKey!), dataFolder)
+  const key = new HsmKey(hsm, validatorOf(publicKey!), { dataFolder, keyFile })
   for (let count = 0; count < SLOW.inRow && (count === 0 || key.problem === null); count++) await key.test()
   const { slowness } = key
   const longest = await key.longestText()

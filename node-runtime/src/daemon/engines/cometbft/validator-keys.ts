@@ -40,7 +40,7 @@ export class ValidatorKeys {
     checkConfiguredKey(config, this.#loadWholeKey())
     this.#configured = config.publicKey ?? null
     if (config.hsm !== undefined) {
-      const hsm = new HsmKey(config.hsm, validatorOf(this.#configured!), node.config.dataFolder, changed)
+      const hsm = new HsmKey(config.hsm, validatorOf(this.#configured!), node.config, changed)
       node.job({ everyMs: () => hsm.pauseMs, firstMs: 0 }, () => void hsm.test().catch(node.fail))
       node.alert('slow-node', () => hsm.slowness)
       this.#hsm = hsm

@@ -1,7 +1,6 @@
 /** SG14: the validator's key in an HSM. Signs through a child process, and knows whether the token works. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { statSync } from 'node:fs'
 import { pauseAfter } from '@baton/shared/base/backoff'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import { scriptBeside } from '../../../platform/program/script-beside.ts'
@@ -9,7 +8,7 @@ import { readText } from '../../../platform/text/read-text.ts'
 import { isSignedBy, type Validator } from '../cometbft/key.ts'
 import type { HsmAnswer, HsmRequest } from './hsm-process.ts'
 import type { HsmObject } from './key-uri.ts'
-import { WrongPins } from './wrong-pins.ts'
+import { acceptedSign, WrongPins } from './wrong-pins.ts'
 
 const PROGRAM = scriptBeside(import.meta, 'hsm-process')
 /** CometBFT waits 5 s for its signer, and a request may need two signatures. */
@@ -31,7 +30,11 @@ const TEXT_BYTES_MAX = 2 ** 20 + 128
 /** Every longer text is an extension. */
 const VOTE_BYTES_MAX = 256
 
+/** Of the node. */
+export type OwnFiles = { readonly dataFolder: string; readonly keyFile: string }
+
 export class HsmKey {
+  readonly #keyFile: string
   readonly #object: HsmObject
   readonly #validator: Validator
   readonly #wrongPins: WrongPins
@@ -54,7 +57,8 @@ export class HsmKey {
   #isStopped = false
 
   /** @param changed called when `problem` has changed */
-  constructor(object: HsmObject, validator: Validator, dataFolder: string, changed = () => {}) {
+  constructor(object: HsmObject, validator: Validator, { dataFolder, keyFile }: OwnFiles, changed = () => {}) {
+    this.#keyFile = keyFile
     this.#object = object
     this.#validator = validator
     this.#wrongPins = new WrongPins(dataFolder, object.token)
@@ -142,15 +146,14 @@ export class HsmKey {
     const refused = `has not accepted the PIN in ${pinFile}. Baton tries a PIN once: correct the file, or delete ${this.#wrongPins.path} to try it again`
     let pin: string
     let unclear: number
-    let accepted: `accepted ${string}`
+    let accepted: ReturnType<typeof acceptedSign>
     try {
-      const { ino, mtimeMs } = statSync(pinFile)
-      accepted = `accepted ${ino} ${mtimeMs}`
       pin = readText(pinFile).replace(/\r?\n$/, '')
+      accepted = acceptedSign(pin, this.#keyFile)
       // A file that is being written again is empty for a moment.
       if (pin !== '' && pin !== this.#tried?.pin) {
         if (this.#tried !== null) this.#wrongPins.setUnclear(0)
-        this.#tried = { pin, isAccepted: this.#wrongPins.hasShown(accepted, object.module) }
+        this.#tried = { pin, isAccepted: accepted !== null && this.#wrongPins.hasShown(accepted, object.module) }
       }
       const known = this.#wrongPins.read(pin)
       if (known.isWrong) return this.#fail(refused)
@@ -190,7 +193,7 @@ export class HsmKey {
     const answer = await login
     if (!('why' in answer)) {
       this.#wrongPins.setUnclear(0)
-      this.#wrongPins.noteShown(accepted, object.module)
+      if (accepted !== null) this.#wrongPins.noteShown(accepted, object.module)
       this.#tried.isAccepted = true
       this.#isLoggedIn = true
       return

@@ -12,11 +12,24 @@ const HASH_CHARACTERS = 4
 /** The line for a login without a clear answer. It says nothing of the PIN, which may be the right one. */
 const UNCLEAR = '?\n'
 
+/** So few that even the node's key does not reveal the PIN. A mistyped PIN that matches by chance still gets only the limited logins of a PIN that has worked. */
+const ACCEPTED_CHARACTERS = 2
+
+/** How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. */
+type Sign = 'result' | 'flag' | Accepted
+type Accepted = `accepted ${string}`
+
 /**
- * How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. `accepted`: it has
- * accepted the PIN in the file with this inode and date. A hash would help to guess a short PIN.
+ * The sign that a token has accepted this PIN. The node's key is part of the hash, so the data folder alone says nothing of the PIN. The inode and date of
+ * the PIN file would not do: a mounted secret is a new file at each start. Null: the key cannot be read.
  */
-type Sign = 'result' | 'flag' | `accepted ${string}`
+export function acceptedSign(pin: string, keyFile: string): Accepted | null {
+  try {
+    return `accepted ${sha256(Buffer.from(JSON.stringify([readText(keyFile), pin]))).slice(0, ACCEPTED_CHARACTERS)}`
+  } catch {
+    return null
+  }
+}
 
 export class WrongPins {
   readonly path: string
@@ -58,7 +71,9 @@ export class WrongPins {
   }
 
   noteShown(sign: Sign, library: string): void {
-    if (!this.hasShown(sign, library)) this.#change(this.#signsPath, (text) => text + this.#lineOfSign(sign, library))
+    if (this.hasShown(sign, library)) return
+    const kept = (text: string) => (sign.startsWith('accepted') ? text.replace(/^.*,"accepted [^"]*"\]\n/gm, '') : text)
+    this.#change(this.#signsPath, (text) => kept(text) + this.#lineOfSign(sign, library))
   }
 
   #change(path: string, change: (text: string) => string): void {
