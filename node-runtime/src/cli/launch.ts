@@ -5,6 +5,7 @@
  */
 import { missingHeapOptions } from '../platform/program/heap-options.ts'
 import { ignoreSignals } from '../platform/program/signals.ts'
+import { enlargeThreadPool } from '../platform/program/thread-pool.ts'
 
 const NEEDED = 24
 
@@ -17,9 +18,11 @@ if (major < NEEDED) {
 }
 const [command, ...args] = process.argv.slice(1)
 ignoreSignals(args)
-const options = args[0] === 'run' ? missingHeapOptions(process.execArgv, process.env.NODE_OPTIONS) : []
+const isNode = args.find((word) => word !== '--') === 'run'
+const isPoolEnlarged = isNode && enlargeThreadPool()
+const options = isNode ? missingHeapOptions(process.execArgv, process.env.NODE_OPTIONS) : []
 // The first line cannot hold the options: `env` of BusyBox has no -S. Windows has no `execve`, and a node runs without them too.
-if (options.length > 0 && process.platform !== 'win32') {
+if ((options.length > 0 || isPoolEnlarged) && process.platform !== 'win32') {
   process.execve?.(
     process.execPath,
     [process.execPath, ...process.execArgv, ...options, command!, ...args],

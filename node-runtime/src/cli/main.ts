@@ -5,13 +5,14 @@ import { useCompileCache } from '../platform/program/compile-cache.ts'
  * program has its own copy of every module that this file imports.
  */
 import { ignoreSignals } from '../platform/program/signals.ts'
+import { enlargeThreadPool } from '../platform/program/thread-pool.ts'
 
 const words = process.argv.slice(2)
 const command = words.find((word) => word !== '--')
 ignoreSignals(words)
 useCompileCache()
-// AR8: shares that hang can hold four threads of the pool, which must also sync the log.
-if (command === 'run') process.env.UV_THREADPOOL_SIZE ??= '6'
+// The nodes that another command starts inherit it.
+enlargeThreadPool()
 if (command === 'run') await import('./run/main.ts')
 else if (command === 'status') await import('./inspect/main.ts')
 else await import('./other-commands.ts')

@@ -10,21 +10,27 @@ const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
 let folder: string
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-launch-'))
-  for (const file of ['cli/launch.ts', 'platform/program/heap-options.ts', 'platform/program/signals.ts'])
+  for (const file of [
+    'cli/launch.ts',
+    'platform/program/heap-options.ts',
+    'platform/program/signals.ts',
+    'platform/program/thread-pool.ts',
+  ])
     cpSync(join(SOURCES, file), join(folder, file))
   // In place of the bundle: it tells how it was started.
   writeFileSync(
     join(folder, 'cli/main.js'),
-    'console.log(JSON.stringify({ options: process.execArgv, words: process.argv.slice(2), pid: process.pid }))',
+    'console.log(JSON.stringify({ pool: globalThis.poolAtStart, options: process.execArgv, words: process.argv.slice(2), pid: process.pid }))',
   )
+  writeFileSync(join(folder, 'first.cjs'), 'globalThis.poolAtStart = process.env.UV_THREADPOOL_SIZE')
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-function launch(words: readonly string[], NODE_OPTIONS = ''): unknown {
+function launch(words: readonly string[], NODE_OPTIONS = '', UV_THREADPOOL_SIZE?: string): unknown {
   const run = spawnSync(process.execPath, [join(folder, 'cli/launch.ts'), ...words], {
     encoding: 'utf8',
-    env: { ...process.env, NODE_OPTIONS },
+    env: { ...process.env, NODE_OPTIONS, UV_THREADPOOL_SIZE },
   })
   expect(run.stderr).toBe('')
   return { ...JSON.parse(run.stdout), same: JSON.parse(run.stdout).pid === run.pid }
@@ -53,4 +59,11 @@ test('[LM6] a small budget replaces the usual young generation once, and not one
   expect(smallerHeapOptions(smaller, 8)).toBeNull()
   expect(smallerHeapOptions(HEAP_OPTIONS, 32)).toBeNull()
   expect(smallerHeapOptions(['--max-semi-space-size=64'], 8)).toBeNull()
+})
+
+test('[AR8] the size of the thread pool is set before the Node of `baton run` loads any module', () => {
+  const first = `--require ${join(folder, 'first.cjs')}`
+  expect(launch(['run'], first)).toMatchObject({ pool: '6' })
+  expect(launch(['--', 'run'], `${first} --max-semi-space-size=8`)).toMatchObject({ pool: '6' })
+  expect(launch(['run'], first, '9')).toMatchObject({ pool: '9' })
 })
