@@ -8,6 +8,7 @@ import {
   globSync,
   mkdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -15,6 +16,7 @@ import {
 import { SourceMap, type SourceMapping } from 'node:module'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
+import { isOnShare } from '../../../node-runtime/src/platform/files/on-share.ts'
 import { sourcesStamp } from '../../../node-runtime/src/platform/program/checkout-build.ts'
 import { programFile } from '../../../node-runtime/src/platform/program/entry.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
@@ -33,6 +35,17 @@ test('[PKG10] compiled code is kept in the home, and that of old installations g
   for (let old = 0; old < 9; old++) mkdirSync(join(home, CACHE, String(old)), { recursive: true, mode: 0o700 })
   expect(await isCachedIn(home)).toBe(true)
   expect(globSync(`${CACHE}/*`, { cwd: home })).toHaveLength(4)
+})
+
+test('[PKG10] a home on a share is recognized without a read of it, also behind a link', () => {
+  const root = realpathSync(temporaryFolder())
+  const table = join(root, 'mounts')
+  writeFileSync(table, `nas:/a ${root}/a\\040share nfs4 rw\nauto ${root}/disk autofs rw\nsdb ${root}/disk ext4 rw\n`)
+  // A read below this file would throw.
+  writeFileSync(join(root, 'a share'), '')
+  symlinkSync('a share/user', join(root, 'link'))
+  const homes = ['a share/user', 'link', 'disk', 'a share2']
+  expect(homes.map((home) => isOnShare(join(root, home, '.cache'), table))).toEqual([true, true, false, false])
 })
 
 test.each(['.', '.cache', CACHE])('[PKG10] there is no cache if others can write to %s', async (path) => {

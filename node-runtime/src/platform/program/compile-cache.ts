@@ -3,6 +3,7 @@ import { accessSync, constants, existsSync, lstatSync, mkdirSync, realpathSync }
 import { enableCompileCache, getCompileCacheDir } from 'node:module'
 import { dirname, isAbsolute, join } from 'node:path'
 import { keepNewest } from '../files/keep-newest.ts'
+import { isOnShare } from '../files/on-share.ts'
 
 /** Node never deletes an entry. So each installation has a folder of its own, and old ones go. */
 const INSTALLATIONS_KEPT = 3
@@ -16,6 +17,8 @@ export function useCompileCache(): void {
   try {
     // A user who cannot change the program must not get a way to. A chain's daemon runs as the user of its node (SH7).
     accessSync(import.meta.filename, constants.W_OK)
+    // A share that hangs would block the start.
+    if (isOnShare(caches)) return
     if (!existsSync(caches) && isPrivate(realpathSync(dirname(caches)))) mkdirSync(caches, 0o700)
     if (!isPrivate(realpathSync(caches))) return
     const own = join(realpathSync(caches), 'baton-compiled')
