@@ -110,6 +110,8 @@ test('[CP3, CP4] a control plane of one’s own keeps its registries, ends a wor
   socket.close()
 
   const leftOver = await workerdOf(first.pid!)
+  // As on a host without a shell.
+  process.kill(Number((await run('pgrep', ['-P', String(first.pid), '-x', 'sh'])).stdout), 'SIGKILL')
   const killed = once(first, 'exit')
   first.kill('SIGKILL')
   await killed

@@ -34,3 +34,11 @@ test('[CP3] another process that has got its id meanwhile is left alone', async 
   }
   expect([child.exitCode, child.signalCode]).toEqual([null, null])
 })
+
+test('[CP3] workerd ends when its command is killed', async () => {
+  const source = join(import.meta.dirname, '../../../node-runtime/src/operator/control-plane/left-over.ts')
+  const script = `require(${JSON.stringify(source)}).endWithThisProcess({ pid: ${child.pid}, ended: new Promise(() => {}) })
+    process.kill(process.pid, 'SIGKILL')`
+  spawn(process.execPath, ['-e', script], { stdio: 'inherit' })
+  expect((await once(child, 'exit'))[1]).toBe('SIGKILL')
+}, 30_000)

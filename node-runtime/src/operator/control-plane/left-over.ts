@@ -2,6 +2,7 @@
  * Ends the workerd that a killed control plane has left behind. It reaches no node any more, but its alarms still run: beside a new workerd it would
  * write old registries over new ones. Linux only; elsewhere nothing tells whether a process id has passed to another program.
  */
+import { spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -21,6 +22,15 @@ export function noteWorkerd(folder: string, pid: number): string | null {
   } catch (error) {
     return `${file} cannot be written: ${reasonOf(error)}. If this command is killed, end workerd (process ${pid}) before the next start`
   }
+}
+
+/** A shell kills workerd when its input closes without a line, as it does when this process is killed. Without a shell, the next start ends workerd. */
+export function endWithThisProcess({ pid, ended }: { readonly pid: number; readonly ended: Promise<void> }): void {
+  const script = `trap '' INT TERM HUP QUIT USR1 USR2; read -r _ || kill -9 ${pid}`
+  const shell = spawn('/bin/sh', ['-c', script], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+  shell.on('error', () => undefined).unref()
+  shell.stdin?.on('error', () => undefined)
+  void ended.then(() => shell.stdin?.end('\n'))
 }
 
 /** The caller holds the lock of the folder, so no control plane runs. @throws BatonError DATA_FOLDER_IN_USE when the process does not end */

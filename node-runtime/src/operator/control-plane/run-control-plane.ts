@@ -15,7 +15,7 @@ import { bundledWorker } from './bundled-worker.ts'
 import { DATABASES, freezeIfBackup, markOriginal } from './copies.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { type EntranceOptions, openEntrance } from './entrance.ts'
-import { endLeftOver, noteWorkerd } from './left-over.ts'
+import { endLeftOver, endWithThisProcess, noteWorkerd } from './left-over.ts'
 import { type AlertTarget, miniflareOptions } from './miniflare-options.ts'
 import type { DeployedNetwork } from './worker-modules.ts'
 import { startWorkerd, type Workerd } from './workerd.ts'
@@ -52,6 +52,7 @@ export async function runControlPlane(options: ControlPlaneOptions, log: Log): P
   try {
     await endLeftOver(options.data)
     const workerd = await startWorkerd(miniflareOptions(await workerOptions(options, log, disk)), START_MS_MAX)
+    endWithThisProcess(workerd)
     const warning = noteWorkerd(options.data, workerd.pid)
     if (warning !== null) log.warn({ event: 'pid-file-failed' }, warning)
     return await openTo(options, log, { lock, workerd, disk })
