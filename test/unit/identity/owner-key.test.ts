@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exportPrivatePem } from '@baton/shared/base/crypto/keys'
 import { afterAll, expect, test } from 'vitest'
+import { explainError } from '../../../node-runtime/src/platform/program/explain-error.ts'
 import { openOwnerKey, sealOwnerKey } from '../../../node-runtime/src/setup/identity/owner-key-file.ts'
 import { ownerSigner, signAsOwner } from '../../../node-runtime/src/setup/identity/owner-signer.ts'
 import { readNewPassphrase, readPassphrase } from '../../../node-runtime/src/setup/identity/passphrase.ts'
@@ -125,4 +126,11 @@ test('[ID1] exactly one way to sign must be given', async () => {
   for (const options of [{}, { ownerKey: 'a', signerCommand: 'b' }]) {
     await expect(ownerSigner(options)).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   }
+})
+
+test('without a terminal, the error says so, and how to give a passphrase', async () => {
+  expect(await readNewPassphrase({}).catch(explainError)).toMatchObject({
+    what: 'the key needs a passphrase, but there is no terminal to type it on',
+    remedy: expect.stringContaining('BATON_PASSPHRASE_FILE'),
+  })
 })

@@ -79,7 +79,7 @@ function unreadable(file: string, error: unknown): BatonError {
 
 async function ask(prompt: string): Promise<string> {
   if (process.stdin.isTTY !== true) {
-    throw new BatonError('PASSPHRASE_WRONG', 'the owner key needs a passphrase, but there is no terminal to type it on')
+    throw new BatonError('PASSPHRASE_WRONG', 'the key needs a passphrase, but there is no terminal to type it on')
   }
   process.stderr.write(prompt)
   // Do not show what is typed.
