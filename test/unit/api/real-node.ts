@@ -137,9 +137,11 @@ export async function realNode() {
   const availability = new AvailabilityRecorder(node, chain)
   availability.tick()
 
+  const [peers, seenPeers] = [new Map(), new Map()]
   const ofMainThread = nodeService(node, {
     // `daemon/policies.test.ts` has the notices that are stored.
-    membership: { book: { peers: () => new Map() }, takeNotice: async () => false, departure: () => null },
+    membership: { book: { peers: () => peers }, takeNotice: async () => false, departure: () => null },
+    seenPeers,
     takeover: () => undefined,
     greetings: new Greetings(node),
     engine: { reports: () => [] },
@@ -218,5 +220,5 @@ export async function realNode() {
     ],
   }
 
-  return { api, host, mempool, reported, revocations, service, SAMPLES }
+  return { api, host, mempool, peers, seenPeers, reported, revocations, service, SAMPLES }
 }

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,11 +8,14 @@ import { diagnose } from '@baton/shared/insight/diagnosis'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ChainProgress, KnownNode, MastersAnswer, NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
+import { keepSeenPeers } from '../../../node-runtime/src/daemon/status/seen-peers.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/network-lines.ts'
 import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { type Surveyed, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
 import { viewForeign, viewNetwork } from '../../../node-runtime/src/operator/status/view.ts'
+import { OWNER_C1 } from '../../support/samples/fixed-network.ts'
+import { testNode } from '../../support/test-node.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
@@ -188,6 +191,35 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     await deadNode('c1-n3', 'trade', url(0))
     const { stdout } = await runBaton(['status'], { cwd: folder })
     expect(stdout).toMatch(/^c1 +c1-n1 +x +master.*^c1 +c1-n2 +x.*^c1 +c1-n3 +- +silent/ms)
+  })
+
+  it('[DG2] finds the peers of a dead node at the addresses of their last greetings', async () => {
+    services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
+    await deadNode('c1-n3', 'trade')
+    const dataFolder = join(folder, 'data')
+    mkdirSync(dataFolder)
+    const apis = new Map(Object.entries({ 'c1-n1': url(0), 'c1-n4': '%:1' }))
+    const open = () =>
+      [...apis.keys()].map((node) => ({ cluster: 'c1', node, certificate: { key: OWNER_C1.publicKey } }))
+    const node = testNode({
+      config: { dataFolder },
+      links: () => ({ open }),
+      job: (_: object, run: () => void) => run(),
+    })
+    keepSeenPeers(node, { peers: () => apis as never }, apis as never)
+    expect((await runBaton(['status'], { cwd: folder })).stdout).toMatch(/^c1 +c1-n1 +x +master/m)
+  })
+
+  it('[DG3] --json has the diagnosis of each network that counts for the exit status', async () => {
+    services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
+    services[1]!.status = () => statusOf('c9-n1', { network: 'hub', chain: STALLED } as never)
+    const { status, stdout } = await runBaton(['status', '--check', '--json', '--url', `${url(0)},${url(1)}`])
+    const lines = stdout.trim().split('\n')
+    expect([status, lines.length]).toEqual([76, 2])
+    expect(JSON.parse(lines[0]!)).toMatchObject({
+      network: { diagnosis: { chain: 'moves' } },
+      otherNetworks: [{ name: 'hub', diagnosis: { chain: 'stands' } }],
+    })
   })
 
   it('[DG2] counts a dead node of this host for the network of its genesis', async () => {

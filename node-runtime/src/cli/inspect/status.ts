@@ -24,7 +24,8 @@ export async function status({ url, json = false, watch = false, check = false }
     const foreign = [...survey.foreign].map(async ([network, urls]) =>
       viewForeign(network, await surveyOnce({ ...start, onlyGiven, network, urls }), json),
     )
-    return { survey, views: [viewNetwork(survey, { json, onlyGiven }), ...(await Promise.all(foreign))] }
+    const others = await Promise.all(foreign)
+    return { survey, views: [viewNetwork(survey, { json, onlyGiven }, others), ...others] }
   }
   if (watch) return follow(async () => textOf((await look()).views), json)
   const { survey, views } = await look().finally(() => surveyor.close())

@@ -145,7 +145,7 @@ function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
 
 function linkedNodes(
   host: Node,
-  { membership, greetings }: ServiceSources,
+  { membership, greetings, seenPeers }: ServiceSources,
 ): ReadonlyMap<ClusterId, readonly NodeFacts[]> {
   const { config } = host
   const state = host.state()
@@ -155,12 +155,16 @@ function linkedNodes(
     ...[...membership.book.peers()].map(([node, { cluster }]) => [node, cluster] as const),
     [config.node, config.cluster],
   ])
+  const { revocations } = host.notices
+  // A node may have got another key since a revocation. Of one that never had a link, only the revoked key is known.
+  const isLastKeyRevoked = (cluster: ClusterId, node: NodeId) =>
+    revocations.names(cluster, node) &&
+    (seenPeers.get(node)?.cluster !== cluster || revocations.of(seenPeers.get(node)!) !== null)
   const byCluster = new Map<ClusterId, NodeFacts[]>()
   for (const [node, cluster] of [...all].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const isMaster = state.peers.masterships.get(cluster)?.node === node
     const up = node === config.node || host.links().isHeard(node)
-    // Only its own cluster knows whether a silent node has got another key. Until then, nobody is advised to start it.
-    const revoked = !up && !isMaster && host.notices.revocations.names(cluster, node)
+    const revoked = !up && !isMaster && isLastKeyRevoked(cluster, node)
     const facts: NodeFacts = {
       node,
       site: greetings.siteOf(node),

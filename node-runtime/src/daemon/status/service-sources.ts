@@ -11,6 +11,7 @@ import type { AvailabilityRecorder } from './availability/recorder.ts'
 import type { AskToStop } from './can-stop.ts'
 import type { ChainWatch } from './chain-watch.ts'
 import type { Disks } from './readiness.ts'
+import type { SeenPeers } from './seen-peers.ts'
 
 export interface ServiceSources {
   readonly takeover: () => Takeover | undefined
@@ -23,5 +24,6 @@ export interface ServiceSources {
   readonly repair: Pick<BlockRepair, 'failed'>
   readonly chain: Pick<ChainWatch, 'otherResults' | 'movesUnreached' | 'isInDoubt'>
   readonly askToStop: AskToStop
+  readonly seenPeers: SeenPeers
   readonly disks: Disks
 }

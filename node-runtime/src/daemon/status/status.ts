@@ -29,6 +29,7 @@ import { watchDistances } from './distance-watch.ts'
 import { reasonsOf } from './health.ts'
 import { nodeService } from './node-service.ts'
 import type { Disks } from './readiness.ts'
+import { keepSeenPeers } from './seen-peers.ts'
 import { watchSplits } from './split-watch.ts'
 import { watchTakeover } from './takeover.ts'
 
@@ -103,6 +104,7 @@ export function openStatus(node: Node, features: Features): Status {
   const sources = {
     membership,
     greetings,
+    seenPeers: keepSeenPeers(node, membership.book, greetings.apiAddresses),
     engine,
     operators,
     availability,

@@ -1,6 +1,7 @@
 /** What a survey needs only when a node of its own host is silent or alone. It is many times the rest of `baton status`, so it is a bundle of its own. */
 import { BatonClient } from '../../client/baton-client.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
+import { readSeenPeers } from '../../daemon/status/seen-peers.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
 import { blockersOf, hasProcess } from './blockers.ts'
@@ -14,10 +15,18 @@ const PROBE_MS = 500
 const GUESSES_MAX = 16
 const PORT_MAX = 65_535
 
-/** The masters that the control plane knows. Without it, the configured peers. */
+/** The masters that the control plane knows. Without it, the peers of this host's nodes. */
 export async function addressesElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {
   const masters = await mastersOf(own[0]!)
-  return masters.length > 0 ? masters : own.flatMap(likelyApis)
+  return masters.length > 0 ? masters : [...new Set([...own.flatMap(seenApis), ...own.flatMap(likelyApis)])]
+}
+
+/** Its own cluster comes first, because other members may close their APIs to this host. */
+function seenApis({ dataFolder, cluster }: OwnNode): readonly string[] {
+  return readSeenPeers(dataFolder)
+    .sort((a, b) => Number(b.cluster === cluster) - Number(a.cluster === cluster))
+    .flatMap(({ api }) => (parseAddress(api) === null ? [] : api))
+    .slice(0, GUESSES_MAX)
 }
 
 /** A configuration has no API addresses of peers. Another host may use the same port. Nodes that share a host have the next port, as `network init` gives it. */

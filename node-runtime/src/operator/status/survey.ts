@@ -127,7 +127,7 @@ export class Surveyor {
     this.#network ??= onHost[0]?.network
     const own = onHost.filter((one) => urls.includes(one.url) && [undefined, this.#network].includes(one.network))
     if (own.length > 0 && isAlone(found.nodes, own)) {
-      const others = await (await loadSilentHost()).addressesElsewhere(own)
+      const others = (await (await loadSilentHost()).addressesElsewhere(own)).filter(isAddress)
       if (others.length > 0) found = { ...found, nodes: (await this.#askAll(others, central)).nodes }
     }
     const isSilent = ({ url, answer }: Told) => answer === null && own.some((one) => one.url === url)

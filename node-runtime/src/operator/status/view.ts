@@ -41,17 +41,20 @@ export interface View {
   /** The clusters of the asked nodes that do not vote in the chain of their engine, or may not. */
   readonly absent: readonly string[]
   readonly diagnosis: Diagnosis
+  /** Of another network, with `--json`. */
+  readonly json?: object
 }
 
 function judge({ asked, own, overview }: Survey): Omit<View, 'lines'> {
   return { absent: absentOf(votingsIn(overview), [...own, ...statusesOf(asked)]), diagnosis: diagnose(overview) }
 }
 
-export function viewNetwork(survey: Survey, { json, onlyGiven }: ViewOptions): View {
+export function viewNetwork(survey: Survey, { json, onlyGiven }: ViewOptions, foreign: readonly View[] = []): View {
   const found = judge(survey)
   if (!json) return { ...found, lines: [networkText(survey, found.diagnosis, onlyGiven)] }
   // One object for each node that was asked. The first one also has the whole network.
-  const whole = onlyGiven ? {} : { network: networkJson(survey, found.diagnosis) }
+  const others = foreign.length > 0 && { otherNetworks: foreign.map((view) => view.json) }
+  const whole = onlyGiven && !others ? {} : { network: networkJson(survey, found.diagnosis), ...others }
   return {
     ...found,
     lines: survey.asked.map((told, at) => JSON.stringify({ ...toJson(told), ...(at === 0 && whole) })),
@@ -62,10 +65,11 @@ export function viewNetwork(survey: Survey, { json, onlyGiven }: ViewOptions): V
 export function viewForeign(network: string, survey: Survey, json: boolean): View {
   const { asked, nodes, own } = survey
   const found = judge(survey)
+  if (json) return { ...found, lines: [], json: { name: network, ...networkJson(survey, found.diagnosis) } }
   const names = new Set([...statusesOf(asked), ...own].map(({ node }) => node))
   const url = nodes.find(({ answer }) => answer !== null)?.url
   const line = `Another network, ${network}, has ${[...names].join(', ')}.${url ? ` To see that one: baton status --url ${url}` : ''}`
-  return { ...found, lines: json ? [] : ['', line, ...headLines(found.diagnosis, statusesOf(nodes))] }
+  return { ...found, lines: ['', line, ...headLines(found.diagnosis, statusesOf(nodes))] }
 }
 
 function networkText({ asked, nodes, overview }: Survey, diagnosis: Diagnosis, onlyGiven: boolean): string {
