@@ -9,7 +9,7 @@ import { finish } from '@baton/shared/base/long-work'
 import { writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import { damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { FoundPlaces, Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
 import type { DiskRoom } from '../../../node-runtime/src/daemon/host/disk-room.ts'
@@ -329,4 +329,23 @@ test('[API15] the index goes on when dropped blocks have made room in the databa
   room = { ...room, free: 1_000 }
   open()
   await expect.poll(() => note.mock.lastCall).toEqual(['its disk has too little free space'])
+})
+
+test.each([
+  ['is made anew if its rows of dropped blocks free enough', 9, 1, 0],
+  ['stays if few of its blocks are dropped', 2, 1, 10],
+  ['stays if a new one would have no room either', 9, 1e6, 10],
+])('[API15] an index without room %s', async (_, first, lacking, height) => {
+  for (let block = 0; block < 10; block++) ledger.run(...many(1, `${block}/`))
+  ;(await whole(open())).stop()
+  beginAt(first)
+  room = { free: LIMITS.indexFreeBytes - lacking, size: 1e12 }
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const index = open()
+  await vi.advanceTimersByTimeAsync(2 * LIMITS.indexRetryMs)
+  expect([reach(index) ?? 0, warn.mock.calls.length]).toEqual([height, Number(height === 0)])
+  room = null
+  await vi.advanceTimersByTimeAsync(2 * LIMITS.indexRetryMs)
+  expect(reach(index)).toBe(10)
 })

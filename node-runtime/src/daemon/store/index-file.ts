@@ -57,6 +57,8 @@ export interface IndexFile {
   dropPartBefore(at: number): boolean
   /** Places in this part, the highest first. */
   find(part: number, range: IndexRange, limit: number): readonly number[]
+  /** The size of the file, and how much of that is free pages. */
+  space(): { readonly bytes: number; readonly unused: number }
   /** Discards what is not committed. */
   close(): void
 }
@@ -142,6 +144,9 @@ function fileOver(database: DatabaseSync): IndexFile {
   const search = database.prepare(
     'SELECT DISTINCT at FROM found WHERE part = ? AND term >= ? AND term < ? AND at < ? ORDER BY at DESC LIMIT ?',
   )
+  const space = database.prepare(
+    'SELECT page_count * page_size AS bytes, freelist_count * page_size AS unused FROM pragma_page_count, pragma_freelist_count, pragma_page_size',
+  )
   const stored = select.get() as Indexed | undefined
   return {
     indexed: stored === undefined ? null : { ...stored, hasReachedTip: Boolean(stored.hasReachedTip) },
@@ -164,6 +169,7 @@ function fileOver(database: DatabaseSync): IndexFile {
     },
     find: (part, { first, end, before }, limit) =>
       search.all(part, first, end, before, limit).map(({ at }) => Number(at)),
+    space: () => space.get() as ReturnType<IndexFile['space']>,
     close: () => database.close(),
   }
 }

@@ -86,8 +86,10 @@ const EMPTY = { height: 0 as Height, hash: null, part: 0, size: 0, hasReachedTip
 
 /** Of the room that the index leaves to the node. */
 const JOURNAL_PART = 1 / 4
+/** An index is made anew for its space only if that frees this part of it, so that it does not happen after each dropped block. */
+const SPARE_PART = 1 / 4
 
-class ForeignIndex extends Error {}
+class UnusableIndex extends Error {}
 
 export class TransactionIndex {
   readonly #ports: TransactionIndexPorts
@@ -187,7 +189,7 @@ export class TransactionIndex {
     if (!this.#isWanted) return LIMITS.indexRetryMs
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
-    const hasMore = this.#grow(!isBusy)
+    const hasMore = this.#grow(!isBusy, room)
     if (!this.#mayGrow) return LIMITS.indexRetryMs
     // Only what is on disk counts as going on: a full disk shows at the commit.
     if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
@@ -195,9 +197,11 @@ export class TransactionIndex {
   }
 
   /** One slice. False when there is nothing more to do for now. @param isEager does not wait until the tables have a block */
-  #grow(isEager = false): boolean {
+  #grow(isEager = false, room: DiskRoom | null = null): boolean {
     try {
       this.#open ??= this.#opened('current')
+      if (!this.#mayGrow && room !== null && this.#wastesRoom(this.#open, room))
+        throw new UnusableIndex('its rows of dropped blocks take the space that it needs')
       if (!this.#mayGrow) return false
       if (isEager) this.#ports.reader.catchUp?.()
       const hasDropped = this.#dropPart(this.#open)
@@ -207,6 +211,15 @@ export class TransactionIndex {
       this.#failed(error)
       return false
     }
+  }
+
+  /** Whether a new index would have room to grow. Removing rows needs a journal, and gives nothing back to the file system. */
+  #wastesRoom({ file, indexed: { first, height } }: Open, room: DiskRoom): boolean {
+    if (height < first) return false
+    const { bytes, unused } = file.space()
+    const dropped = Math.min(1, (firstBlock(this.#ports.reader) - first) / (height + 1 - first))
+    const spare = unused + (bytes - unused) * dropped
+    return spare >= bytes * SPARE_PART && leavesRoom({ ...room, free: room.free + spare })
   }
 
   /** RT2: the oldest part, if the node has dropped all its blocks. */
@@ -269,13 +282,13 @@ export class TransactionIndex {
     return this.#readNext(open)
   }
 
-  /** The last block of the index tells. False while the chain does not have it. Throws `ForeignIndex`. */
+  /** The last block of the index tells. False while the chain does not have it. Throws `UnusableIndex`. */
   #isOfThisChain({ height, hash }: Indexed): boolean {
     const { reader } = this.#ports
     if (height === 0) return true
-    if (height < firstBlock(reader)) throw new ForeignIndex('it ends before the state that this node has taken')
+    if (height < firstBlock(reader)) throw new UnusableIndex('it ends before the state that this node has taken')
     const stored = reader.block(height)
-    if (stored !== null && stored.hash !== hash) throw new ForeignIndex('it was made from another chain')
+    if (stored !== null && stored.hash !== hash) throw new UnusableIndex('it was made from another chain')
     return stored !== null
   }
 
@@ -337,7 +350,7 @@ export class TransactionIndex {
     failed(error)
     const coded = storageError(error, folder, 'write the index')
     const isFull = coded instanceof BatonError && coded.code === 'STORAGE_FULL'
-    const isSpoilt = error instanceof ForeignIndex || (coded !== error && !isFull)
+    const isSpoilt = error instanceof UnusableIndex || (coded !== error && !isFull)
     const why = messageOf(coded)
     const next = isSpoilt ? 'is made anew' : 'continues later'
     if (why !== this.#why) log.warn({ event: 'index-failed', why }, `the index of transactions ${next}: ${why}`)
