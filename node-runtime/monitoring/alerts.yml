@@ -271,83 +271,112 @@ groups:
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonSafetyAtRisk"}) or vector(time() + 0)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"})
         labels: { cause: BatonSafetyAtRisk }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster, code) (last_over_time(baton:sign_due{cause="BatonSafetyAtRisk"}[2m])) or max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"}) * time() + 0) and max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"})
+        labels: { cause: BatonSafetyAtRisk }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonDiskFull"}) or vector(time() + 11)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"disk-full|disk-stopped"})
+        labels: { cause: BatonDiskFull }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonDiskFull"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"disk-full|disk-stopped"}) * time() + 11) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"disk-full|disk-stopped"})
         labels: { cause: BatonDiskFull }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonResultsDiffer"}) or vector(time() + 12)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"differs-from-master|differs-from-network|history-differs"})
         labels: { cause: BatonResultsDiffer }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonResultsDiffer"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"differs-from-master|differs-from-network|history-differs"}) * time() + 12) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"differs-from-master|differs-from-network|history-differs"})
+        labels: { cause: BatonResultsDiffer }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonPartition"}) or vector(time() + 13)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"})
+        labels: { cause: BatonPartition }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonPartition"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"}) * time() + 13) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"})
         labels: { cause: BatonPartition }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonChainStalled"}) or vector(time() + 29)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"})
         labels: { cause: BatonChainStalled }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonChainStalled"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"}) * time() + 29) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"})
+        labels: { cause: BatonChainStalled }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonVoteLost"}) or vector(time() + 30)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"})
+        labels: { cause: BatonVoteLost }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonVoteLost"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"}) * time() + 30) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"})
         labels: { cause: BatonVoteLost }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonArbiterLost"}) or vector(time() + 55)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ClusterFrozen)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"authority-down|cluster-frozen|no-majority"})
         labels: { cause: BatonArbiterLost }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonArbiterLost"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ClusterFrozen)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"authority-down|cluster-frozen|no-majority"}) * time() + 55) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ClusterFrozen)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"authority-down|cluster-frozen|no-majority"})
+        labels: { cause: BatonArbiterLost }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonNotMonitored"}) or vector(time() + 57)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"})
+        labels: { cause: BatonNotMonitored }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonNotMonitored"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"}) * time() + 57) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"})
         labels: { cause: BatonNotMonitored }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonRedundancyLost"}) or vector(time() + 112)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
         labels: { cause: BatonRedundancyLost }
+      - record: baton:sign_due
+        expr: (max by (instance, cluster, code) (last_over_time(baton:sign_due{cause="BatonRedundancyLost"}[2m])) or max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"}) * time() + 112) and max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
+        labels: { cause: BatonRedundancyLost }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonDeadlineNear"}) or vector(time() + 114)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
         labels: { cause: BatonDeadlineNear }
+      - record: baton:page_again
+        expr: (min by (cause) (baton:sign_due <= time() > on (cause) group_left () ((baton:page_again or baton:page_due) + 180)) or baton:page_again) and baton:page_due
       - alert: BatonSafetyAtRisk
-        expr: max(baton:page_due{cause="BatonSafetyAtRisk"}) <= time()
+        expr: max(baton:page_due{cause="BatonSafetyAtRisk"}) <= time() or (count_values("again", baton:page_again{cause="BatonSafetyAtRisk"}) and on () baton:sign_due{cause="BatonSafetyAtRisk"} >= scalar(baton:page_again{cause="BatonSafetyAtRisk"}) <= time())
         labels: { severity: page }
         annotations:
           summary: "a key may be in use twice, or a member may contradict a vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonDiskFull
-        expr: max(baton:page_due{cause="BatonDiskFull"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDiskFull"}) - last_over_time(baton:page_due{cause!~"BatonDiskFull|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 191)
+        expr: max(baton:page_due{cause="BatonDiskFull"}) <= time() unless on () (scalar(baton:page_due{cause="BatonDiskFull"}) - last_over_time(baton:page_due{cause!~"BatonDiskFull|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 191) or (count_values("again", baton:page_again{cause="BatonDiskFull"}) and on () baton:sign_due{cause="BatonDiskFull"} >= scalar(baton:page_again{cause="BatonDiskFull"}) <= time() unless on () (scalar(baton:page_again{cause="BatonDiskFull"}) - last_over_time(baton:page_due{cause!~"BatonDiskFull|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 191))
         labels: { severity: page }
         annotations:
           summary: "the disk of a node is full: it refuses transactions, or has stopped"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonResultsDiffer
-        expr: max(baton:page_due{cause="BatonResultsDiffer"}) <= time() unless on () (scalar(baton:page_due{cause="BatonResultsDiffer"}) - last_over_time(baton:page_due{cause!~"BatonResultsDiffer|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 192)
+        expr: max(baton:page_due{cause="BatonResultsDiffer"}) <= time() unless on () (scalar(baton:page_due{cause="BatonResultsDiffer"}) - last_over_time(baton:page_due{cause!~"BatonResultsDiffer|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 192) or (count_values("again", baton:page_again{cause="BatonResultsDiffer"}) and on () baton:sign_due{cause="BatonResultsDiffer"} >= scalar(baton:page_again{cause="BatonResultsDiffer"}) <= time() unless on () (scalar(baton:page_again{cause="BatonResultsDiffer"}) - last_over_time(baton:page_due{cause!~"BatonResultsDiffer|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 192))
         labels: { severity: page }
         annotations:
           summary: "nodes have different results or histories"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonPartition
-        expr: max(baton:page_due{cause="BatonPartition"}) <= time() unless on () (scalar(baton:page_due{cause="BatonPartition"}) - last_over_time(baton:page_due{cause!~"BatonPartition|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 193)
+        expr: max(baton:page_due{cause="BatonPartition"}) <= time() unless on () (scalar(baton:page_due{cause="BatonPartition"}) - last_over_time(baton:page_due{cause!~"BatonPartition|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 193) or (count_values("again", baton:page_again{cause="BatonPartition"}) and on () baton:sign_due{cause="BatonPartition"} >= scalar(baton:page_again{cause="BatonPartition"}) <= time() unless on () (scalar(baton:page_again{cause="BatonPartition"}) - last_over_time(baton:page_due{cause!~"BatonPartition|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 193))
         labels: { severity: page }
         annotations:
           summary: "nodes run, but do not reach each other"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonChainStalled
-        expr: max(baton:page_due{cause="BatonChainStalled"}) <= time() unless on () (scalar(baton:page_due{cause="BatonChainStalled"}) - last_over_time(baton:page_due{cause!~"BatonChainStalled|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 209)
+        expr: max(baton:page_due{cause="BatonChainStalled"}) <= time() unless on () (scalar(baton:page_due{cause="BatonChainStalled"}) - last_over_time(baton:page_due{cause!~"BatonChainStalled|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 209) or (count_values("again", baton:page_again{cause="BatonChainStalled"}) and on () baton:sign_due{cause="BatonChainStalled"} >= scalar(baton:page_again{cause="BatonChainStalled"}) <= time() unless on () (scalar(baton:page_again{cause="BatonChainStalled"}) - last_over_time(baton:page_due{cause!~"BatonChainStalled|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 209))
         labels: { severity: page }
         annotations:
           summary: "the chain has stalled, or these nodes are cut off from it"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonVoteLost
-        expr: max(baton:page_due{cause="BatonVoteLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonVoteLost"}) - last_over_time(baton:page_due{cause!~"BatonVoteLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 210)
+        expr: max(baton:page_due{cause="BatonVoteLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonVoteLost"}) - last_over_time(baton:page_due{cause!~"BatonVoteLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 210) or (count_values("again", baton:page_again{cause="BatonVoteLost"}) and on () baton:sign_due{cause="BatonVoteLost"} >= scalar(baton:page_again{cause="BatonVoteLost"}) <= time() unless on () (scalar(baton:page_again{cause="BatonVoteLost"}) - last_over_time(baton:page_due{cause!~"BatonVoteLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 210))
         labels: { severity: page }
         annotations:
           summary: "a member or validator does not vote"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonArbiterLost
-        expr: max(baton:page_due{cause="BatonArbiterLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonArbiterLost"}) - last_over_time(baton:page_due{cause!~"BatonArbiterLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 235)
+        expr: max(baton:page_due{cause="BatonArbiterLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonArbiterLost"}) - last_over_time(baton:page_due{cause!~"BatonArbiterLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 235) or (count_values("again", baton:page_again{cause="BatonArbiterLost"}) and on () baton:sign_due{cause="BatonArbiterLost"} >= scalar(baton:page_again{cause="BatonArbiterLost"}) <= time() unless on () (scalar(baton:page_again{cause="BatonArbiterLost"}) - last_over_time(baton:page_due{cause!~"BatonArbiterLost|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 235))
         labels: { severity: page }
         annotations:
           summary: "the arbiter of a cluster is unreachable or frozen, so a failover may have to wait"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonNotMonitored
-        expr: max(baton:page_due{cause="BatonNotMonitored"}) <= time() unless on () (scalar(baton:page_due{cause="BatonNotMonitored"}) - last_over_time(baton:page_due{cause!~"BatonNotMonitored|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 237)
+        expr: max(baton:page_due{cause="BatonNotMonitored"}) <= time() unless on () (scalar(baton:page_due{cause="BatonNotMonitored"}) - last_over_time(baton:page_due{cause!~"BatonNotMonitored|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 237) or (count_values("again", baton:page_again{cause="BatonNotMonitored"}) and on () baton:sign_due{cause="BatonNotMonitored"} >= scalar(baton:page_again{cause="BatonNotMonitored"}) <= time() unless on () (scalar(baton:page_again{cause="BatonNotMonitored"}) - last_over_time(baton:page_due{cause!~"BatonNotMonitored|BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 237))
         labels: { severity: page }
         annotations:
           summary: "Prometheus does not get the metrics: the nodes are down, or their alerts are not seen"
           remedy: "run baton status, and follow its line To do. The alerts with the severity warn name the nodes"
       - alert: BatonRedundancyLost
-        expr: max(baton:page_due{cause="BatonRedundancyLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonRedundancyLost"}) - last_over_time(baton:page_due{cause!~"BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 292)
+        expr: max(baton:page_due{cause="BatonRedundancyLost"}) <= time() unless on () (scalar(baton:page_due{cause="BatonRedundancyLost"}) - last_over_time(baton:page_due{cause!~"BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 292) or (count_values("again", baton:page_again{cause="BatonRedundancyLost"}) and on () baton:sign_due{cause="BatonRedundancyLost"} >= scalar(baton:page_again{cause="BatonRedundancyLost"}) <= time() unless on () (scalar(baton:page_again{cause="BatonRedundancyLost"}) - last_over_time(baton:page_due{cause!~"BatonRedundancyLost|BatonDeadlineNear"}[2m]) > 0 < 292))
         labels: { severity: page }
         annotations:
           summary: "a node is unhealthy, so the next fault may cost a vote"

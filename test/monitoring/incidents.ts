@@ -49,6 +49,28 @@ const INCIDENTS: readonly (readonly [string, readonly string[], readonly string[
     ['1 certificate-expires 4', '1 disk-fills 60'],
     ['BatonDeadlineNear', 'BatonDeadlineNear'],
   ],
+  [
+    'each later disk pages again',
+    ['1 disk-full 4', '2 disk-full 40', '3 disk-full 80'],
+    Array(3).fill('BatonDiskFull'),
+  ],
+  [
+    'a later fault under the same rule pages once',
+    ['1 no-standby 4', '1 restarted 60', '2 no-standby 62'],
+    Array(2).fill('BatonRedundancyLost'),
+  ],
+  [
+    'one risk for safety hides no later one',
+    ['1 identity-in-use 4', '1 signed-twice 60'],
+    Array(2).fill('BatonSafetyAtRisk'),
+  ],
+  ['a later stage of a fault does not page again', ['1 chain-stands 4', '1 no-quorum 60'], ['BatonChainStalled']],
+  ['a short fault does not page again', ['1 no-standby 4', '2 no-standby 60 64'], ['BatonRedundancyLost']],
+  [
+    'the effect of a later cause does not page again',
+    ['1 no-standby 4', '2 disk-stopped 60', '3 no-standby 61'],
+    ['BatonRedundancyLost', 'BatonDiskFull'],
+  ],
   ['a restart of a standby pages nobody', ['1 no-standby 4 8', '2 restarted 7 9'], []],
 ]
 const STEPS = 120

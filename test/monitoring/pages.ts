@@ -91,12 +91,18 @@ const CAUSES: readonly Cause[] = [
 ]
 
 export function pageRules(): string {
-  return [...CAUSES.map(record), ...CAUSES.map(page)].join('')
+  return [...CAUSES.map(record), AGAIN, ...CAUSES.map(page)].join('')
 }
 
 const due = (name: string) => `baton:page_due{cause="${name}"}`
 
-/** The time at which the cause pages. It keeps its value while the cause lasts. */
+/** The time at which a cause has last paged again: for the first sign that is too late to belong to the incident before. */
+const AGAIN = `\
+      - record: baton:page_again
+        expr: (min by (cause) (baton:sign_due <= time() > on (cause) group_left () ((baton:page_again or baton:page_due) + ${INCIDENT_SECONDS})) or baton:page_again) and baton:page_due
+`
+
+/** The time at which the cause pages, and the same for each of its signs. Each keeps its value while it lasts, and a sign also through failed scrapes. */
 function record({ name, rules, codes, seconds }: Cause): string {
   const firing = (filter: string) => `ALERTS{alertstate="firing",${filter}}`
   const ofCodes =
@@ -105,24 +111,41 @@ function record({ name, rules, codes, seconds }: Cause): string {
     rules && firing(`alertname=~"Baton(${rules})"`),
     ofCodes && firing(`alertname="BatonNodeAlert",${ofCodes}`),
   ]
-  return `\
+    .filter(Boolean)
+    .join(' or ')
+  const ofCause = `\
       - record: baton:page_due
-        expr: (max(${due(name)}) or vector(time() + ${seconds})) and on () (${signs.filter(Boolean).join(' or ')})
+        expr: (max(${due(name)}) or vector(time() + ${seconds})) and on () (${signs})
+        labels: { cause: ${name} }
+`
+  if (name === HARMLESS) return ofCause
+  // In the other causes, the codes of one node are stages of one fault.
+  const each = `max by (instance, cluster${name === ALWAYS || name === REST ? ', code' : ''})`
+  return `${ofCause}\
+      - record: baton:sign_due
+        expr: (${each} (last_over_time(baton:sign_due{cause="${name}"}[2m])) or ${each} (${signs}) * time() + ${seconds}) and ${each} (${signs})
         labels: { cause: ${name} }
 `
 }
 
 function page({ name, summary, seconds, codes }: Cause): string {
-  const lead = `scalar(${due(name)}) - last_over_time(baton:page_due{cause!~"${[...new Set([name, REST, HARMLESS])].join('|')}"}[2m])`
+  const lead = (at: string) =>
+    `scalar(${at}) - last_over_time(baton:page_due{cause!~"${[...new Set([name, REST, HARMLESS])].join('|')}"}[2m])`
   // A deadline can page for weeks, so each has a page of its own.
   const each =
     name === HARMLESS
       ? `max by (code) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"${codes}"}) and on () `
       : ''
-  const unless = name === ALWAYS ? '' : ` unless on () (${lead} > 0 < ${INCIDENT_SECONDS + seconds})`
+  const unless = (at: string) =>
+    name === ALWAYS ? '' : ` unless on () (${lead(at)} > 0 < ${INCIDENT_SECONDS + seconds})`
+  const last = `baton:page_again{cause="${name}"}`
+  const again =
+    name === HARMLESS
+      ? ''
+      : ` or (count_values("again", ${last}) and on () baton:sign_due{cause="${name}"} >= scalar(${last}) <= time()${unless(last)})`
   return `\
       - alert: ${name}
-        expr: ${each}max(${due(name)}) <= time()${unless}
+        expr: ${each}max(${due(name)}) <= time()${unless(due(name))}${again}
         labels: { severity: page }
         annotations:
           summary: "${summary}"
