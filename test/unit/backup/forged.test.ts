@@ -174,6 +174,7 @@ test('[BK8] a state that nothing proves is not called valid, and fails unless an
   })
   const earlier = await forged(folders.snapshot, (database) => database.exec('DROP TABLE next_header'))
   expect(await baton(earlier)).toMatchObject({ status: 0, stdout })
+  expect((await baton(earlier, '--execute')).status).not.toBe(0)
 })
 
 test('[BK8] no backup of a network that has begun with rules 4 passes as one of an earlier version', async () => {
