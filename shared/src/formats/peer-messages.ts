@@ -17,7 +17,7 @@ import type { Proposal, Vote } from './votes/messages.ts'
  * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  * 8: Baton 0.4.0. Adds `fitness`, `speed`, `room`, `shares`, `keeping`, `canStop`, `canStopReply` and `noTurn`, the page `result`, continuations in `members`, chain ids in log entries, and lateness in receipts.
  * 9: Baton 0.5.0. Adds `stops`, `votesSeen`, `delivery`, `faults`, the earlier steps of a round in log entries, and `shard` in `shares`.
- * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes`, `voteAsked`, `named`, `wantBody`, `body`, two fields of `proposal`, and the `reason` of `submitResult`.
+ * 10: Baton 0.6.0. Adds `copy`, `blockAt`, `ackTimes`, `voteAsked`, `named`, `wantBody`, `body`, two fields of `proposal`, `archive` in `keeping`, and the `reason` of `submitResult`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 10 } as const
 /** The first version that takes names for blocks, and passes blocks and proposals on (FL7, FL8). */
@@ -450,6 +450,8 @@ export interface Keeping {
   readonly lasts: boolean
   /** What it has written into its archive. */
   readonly archived: { readonly from: Height; readonly to: Height } | null
+  /** AR7: the hash of the id of its archive, which other nodes may share. */
+  readonly archive?: Hash
 }
 
 /** RT11: the last block of a copy of the chain, and the token of the sender's cluster at that block. */

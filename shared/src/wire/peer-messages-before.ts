@@ -5,7 +5,13 @@
 
 import { readForwarded } from '../formats/messages.ts'
 import type { PeerMessage } from '../formats/peer-messages.ts'
-import { BARE_HEARTBEAT, BARE_PROPOSAL, type PeerFormats, submitResultWith } from './peer-messages-codec.ts'
+import {
+  BARE_HEARTBEAT,
+  BARE_KEEPING,
+  BARE_PROPOSAL,
+  type PeerFormats,
+  submitResultWith,
+} from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
   9: {
@@ -21,6 +27,7 @@ export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore }
     wantBody: null,
     body: null,
     proposal: BARE_PROPOSAL,
+    keeping: BARE_KEEPING,
   },
   8: { stops: null, votesSeen: null, delivery: null, faults: null },
   7: {

@@ -113,6 +113,19 @@ export const BARE_PROPOSAL: PeerFormats['proposal'] = {
   read: (f) => ({ t: 'proposal', proposal: f.array(part.readProposal), body: f.bytes(LIMITS.blockBytes) }),
 }
 
+export const BARE_KEEPING: PeerFormats['keeping'] = {
+  number: 51,
+  write: (m) => [m.first, m.height, m.drops, m.lasts, m.archived && [m.archived.from, m.archived.to]],
+  read: (f) => ({
+    t: 'keeping',
+    first: f.height(),
+    height: f.height(),
+    drops: f.boolean(),
+    lasts: f.boolean(),
+    archived: f.nullable(() => f.array((range) => ({ from: range.height(), to: range.height() }))),
+  }),
+}
+
 const WITH_BLOCKS = ['proposal', 'append', 'blocks'] as const
 const readNodes = (f: FieldReader, most: number) => f.list(most, (item) => item.node())
 const writeName = ({ height, block, digest }: BlockName) => [height, hashToBytes(block), hashToBytes(digest)]
@@ -537,16 +550,9 @@ export const PEER_MESSAGES: PeerFormats = {
     }),
   },
   keeping: {
-    number: 51,
-    write: (m) => [m.first, m.height, m.drops, m.lasts, m.archived && [m.archived.from, m.archived.to]],
-    read: (f) => ({
-      t: 'keeping',
-      first: f.height(),
-      height: f.height(),
-      drops: f.boolean(),
-      lasts: f.boolean(),
-      archived: f.nullable(() => f.array((range) => ({ from: range.height(), to: range.height() }))),
-    }),
+    ...BARE_KEEPING,
+    write: (m) => [...BARE_KEEPING.write(m), ...(m.archive ? [hashToBytes(m.archive)] : [])],
+    read: (f) => ({ ...BARE_KEEPING.read(f), ...(f.hasMore() && { archive: f.hash() }) }),
   },
   copy: {
     number: 62,

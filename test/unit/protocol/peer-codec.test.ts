@@ -51,6 +51,13 @@ test('[API32, PV2] the reason of a refusal travels as fields, and with a release
   through(9, 'id was executed at height 1, and this node does not have the result', { lacksResult: true, height: 7 })
 })
 
+test('[RT6, PV2] the id of an archive is not sent to a released node', () => {
+  const message = { ...PEER_SAMPLES.keeping, archive: PEER_SAMPLES.hello.genesis }
+  const through = (version: number) => decodePeer(encodePeerAs(version, message)!, version)
+  expect(through(10)).toEqual({ ok: true, message })
+  for (const version of [8, 9]) expect(through(version)).toEqual({ ok: true, message: PEER_SAMPLES.keeping })
+})
+
 test('[PV2] a message of a newer version is malformed in an older one', () => {
   const frame = encodePeer(PEER_SAMPLES.wantActs)
   expect(decodePeer(frame, 5)).toMatchObject(MALFORMED)

@@ -187,6 +187,11 @@ test('[RT6] a node that has stood still, or is empty, does not extend the chain 
   expect([reach(0).copies, reachOf([at(0, keeping(1, 'keeps'))]).copies]).toEqual([1, 1])
 })
 
+test('[RT6] an archive that nodes share is one copy', () => {
+  const into = (archive: string, first = 90) => ({ ...keeping(first, 'archives', [1, 95]), archive: archive as never })
+  expect([into('a'), into('b'), into('a', 1)].map((other) => reachOf([into('a'), other]).copies)).toEqual([1, 2, 2])
+})
+
 test('[RT6] nodes have the chain from where their blocks and archives have no gap', () => {
   const nodes = [keeping(90, 'archives', [40, 95]), keeping(80, 'drops'), keeping(99, 'archives', [1, 38])]
   expect(reachOf(nodes)).toEqual({ first: 80, withArchives: 40, copies: 1 })

@@ -24,6 +24,7 @@ import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backu
 import { useLimits } from '../../support/limits.ts'
 import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, filesIn, portsOf } from './archived.ts'
 import { changingChain, dropSome, freshFolder } from './long-chain.ts'
@@ -320,4 +321,19 @@ test('[RT2] the index loses the parts of dropped blocks', SLOWLY, async () => {
   const file = openIndexFile(folder, 'current')
   onTestFinished(() => file.close())
   expect([file.partBefore(numberOf({ height: 17 as Height, index: 0 })), failures]).toEqual([null, []])
+})
+
+test('[RT6] nodes that share an archive tell the same id', async () => {
+  const { store } = await records()
+  async function told(folder: string) {
+    const dataFolder = temporaryFolder()
+    await requireOwnArchive(folder, dataFolder)
+    const { node, copies } = copiesOf(store, { dataFolder, archive: { folder } }, false)
+    node.jobs.start()
+    await vi.waitUntil(() => copies.own.archive).finally(() => node.jobs.stop())
+    return copies.own.archive
+  }
+  const shared = temporaryFolder()
+  expect(await told(shared)).toBe(await told(shared))
+  expect(await told(shared)).not.toBe(await told(temporaryFolder()))
 })

@@ -22,6 +22,12 @@ export async function isOwnArchive(folder: string, dataFolder: string): Promise<
   return (await compareIds(folder, dataFolder)) === 'own'
 }
 
+/** The id that the node knows for this path; null if none. It reads only the data folder. */
+export async function knownArchiveId(folder: string, dataFolder: string): Promise<string | null> {
+  const known = await textOf(join(dataFolder, ARCHIVE_ID_FILE)).catch(() => '')
+  return known.endsWith(` ${folder}`) ? known.split(' ')[0]! : null
+}
+
 async function compareIds(folder: string, dataFolder: string): Promise<'own' | 'other' | 'new'> {
   const [found, known] = [await textOf(join(folder, IN_ARCHIVE)), await textOf(join(dataFolder, ARCHIVE_ID_FILE))]
   if (known === `${found} ${folder}`) return 'own'
@@ -36,7 +42,7 @@ export async function requireOwnArchive(folder: string, dataFolder: string): Pro
   if (compared === 'other') {
     throw new BatonError(
       'STORAGE_FAILED',
-      `${folder} is not the archive that this node has written to. Mount its disk. If it is to take the place of that archive, delete ${note}`,
+      `${folder} is not the archive that this node has written to. Mount its disk. If a disk was mounted there since, it hides that archive: copy those files to it first. If it is to take the place of that archive, delete ${note}`,
     )
   }
   const bare = await stat(mark).then(

@@ -19,6 +19,7 @@ import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { Keeping } from '@baton/shared/formats/peer-messages'
 import type { HistoryStatus } from '../../../api/node-service.ts'
 import type { Node } from '../../node.ts'
+import { knownArchiveId } from '../archive/identity.ts'
 
 const BROADCAST_MS = 2_000
 /** The time in which the peers report a block, also after a start. A node that starts drops nothing before. */
@@ -35,6 +36,7 @@ export class Copies {
   /** It has begun without blocks, and has not caught up since. */
   #isNew: boolean
   #lastBroadcast = ''
+  #archive: Pick<Keeping, 'archive'> = {}
   /** RT9: a peer has earlier blocks that this node is to keep. */
   lacksKeptBlocks = false
   /** RT9: of this node and those of its cluster: the first block, and when it last fell, or was first told. */
@@ -62,6 +64,7 @@ export class Copies {
     node.on('linkClosed', (peer) => void this.#firsts.delete(peer))
     this.#firsts.set(config.node, { first: firstBlock(store), fellAt: -Infinity })
     node.job({ everyMs: BROADCAST_MS }, () => this.#broadcastRange())
+    if (config.archive) node.job({ firstMs: 0, everyMs: REPORT_MS }, () => this.#readArchiveId())
     node.alert('last-copy', () => this.lastCopy)
     node.status('history', () => this.#status())
     node.on('metrics', () => {
@@ -89,7 +92,13 @@ export class Copies {
     const drops = config.retention !== null
     const archived = config.archive && readArchived(store, config.archive.folder)
     const lasts = !drops || config.archive !== null
-    return { t: 'keeping', first: firstBlock(store), height: store.tip(), drops, lasts, archived }
+    return { t: 'keeping', first: firstBlock(store), height: store.tip(), drops, lasts, archived, ...this.#archive }
+  }
+
+  async #readArchiveId(): Promise<undefined> {
+    const { archive, dataFolder } = this.#node.config
+    const id = await knownArchiveId(archive!.folder, dataFolder)
+    this.#archive = id === null ? {} : { archive: sha256(Buffer.from(id)) }
   }
 
   /** What an operator must know if the next block that this node drops has no lasting copy; else null. */

@@ -23,7 +23,7 @@ export interface Reach {
   readonly first: Height
   /** The same with their archives. */
   readonly withArchives: Height
-  /** How many of them have that block, or have archived it. */
+  /** How many of them have that block, or have archived it. Those that have it only in the same archive count once. */
   readonly copies: number
 }
 
@@ -52,7 +52,10 @@ export function reachOf(nodes: readonly Keeping[]): Reach {
   const first = extendBack(top.from, held)
   const from = extendBack(first, [...held, ...nodes.flatMap(({ archived }) => archived ?? [])])
   const has = (range: Heights | null) => range !== null && range.from <= from && range.to >= Math.min(from, top.to)
-  return { first, withArchives: from, copies: nodes.filter((node, at) => has(held[at]!) || has(node.archived)).length }
+  const places = nodes.flatMap<number | string>(({ archived, archive }, at) =>
+    has(held[at]!) ? at : has(archived) ? (archive ?? at) : [],
+  )
+  return { first, withArchives: from, copies: new Set(places).size }
 }
 
 function extendBack(first: Height, ranges: readonly Heights[]): Height {
