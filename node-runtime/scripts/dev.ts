@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { batonScript } from '../src/platform/program/entry.ts'
-import { Watchdog } from '../src/trial/local-network/watchdog.ts'
+import { Watchdog } from '../src/platform/program/watchdog.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const FOLDER = 'data/dev'

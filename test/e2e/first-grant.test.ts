@@ -10,11 +10,11 @@ import { startLocalAuthority } from '../../node-runtime/src/operator/control-pla
 import { addressesOfPorts } from '../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork } from '../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../node-runtime/src/operator/network/layouts.ts'
+import { Watchdog } from '../../node-runtime/src/platform/program/watchdog.ts'
 import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
 import { NodeProcess } from '../../node-runtime/src/trial/local-network/node-process.ts'
 import { readStatus } from '../../node-runtime/src/trial/local-network/node-status.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
-import { Watchdog } from '../../node-runtime/src/trial/local-network/watchdog.ts'
 import { WayToAuthority } from '../support/connections/way-to-authority.ts'
 
 const WITHIN_MS = 60_000

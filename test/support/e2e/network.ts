@@ -24,6 +24,7 @@ import {
 } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
 import { type ClusterPlan, withMajorities } from '../../../node-runtime/src/operator/network/plan.ts'
+import { Watchdog } from '../../../node-runtime/src/platform/program/watchdog.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import {
   type NewcomerOptions,
@@ -41,7 +42,6 @@ import {
 } from '../../../node-runtime/src/trial/local-network/node-status.ts'
 import { Timeline } from '../../../node-runtime/src/trial/local-network/timeline.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
-import { Watchdog } from '../../../node-runtime/src/trial/local-network/watchdog.ts'
 
 /** Generous: the machine may be busy, and no test measures these times. */
 const START_MS_MAX = 90_000

@@ -2,10 +2,10 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { Watchdog } from '../../../node-runtime/src/platform/program/watchdog.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/trial/local-network/node-process.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
-import { Watchdog } from '../../../node-runtime/src/trial/local-network/watchdog.ts'
 import type { E2eNetwork } from './network.ts'
 
 const END_MS_MAX = 30_000

@@ -6,7 +6,6 @@ import { createInterface } from 'node:readline'
 import { afterEach, expect, test } from 'vitest'
 import { untilTrue } from '../../support/until-true.ts'
 
-const LOCAL_NETWORK = join(import.meta.dirname, '../../../node-runtime/src/trial/local-network')
 const PROGRAM = join(import.meta.dirname, '../../../node-runtime/src/platform/program')
 const children: ChildProcess[] = []
 const strays: number[] = []
@@ -32,7 +31,7 @@ async function parentOf(source: string, pids: number): Promise<{ parent: ChildPr
 
 const SLEEP = `
   import { spawn } from 'node:child_process'
-  import { Watchdog } from '${LOCAL_NETWORK}/watchdog.ts'
+  import { Watchdog } from '${PROGRAM}/watchdog.ts'
   const sleep = () => spawn('sleep', ['60'], { detached: true, stdio: 'ignore' })
   const watchdog = new Watchdog()
   watchdog.start()

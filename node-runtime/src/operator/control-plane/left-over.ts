@@ -2,13 +2,14 @@
  * Ends the workerd that a killed control plane has left behind. It reaches no node any more, but its alarms still run: beside a new workerd it would
  * write old registries over new ones. Linux only; elsewhere nothing tells whether a process id has passed to another program.
  */
-import { spawn } from 'node:child_process'
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { processOf } from '../../platform/program/process-of.ts'
+import { Watchdog } from '../../platform/program/watchdog.ts'
 
 const FILE = 'workerd.pid'
 const END_MS_MAX = 5_000
@@ -20,17 +21,19 @@ export function noteWorkerd(folder: string, pid: number): string | null {
     writeFileSync(file, `${pid} ${beginOf(pid) ?? ''}\n`)
     return null
   } catch (error) {
-    return `${file} cannot be written: ${reasonOf(error)}. If this command is killed, end workerd (process ${pid}) before the next start`
+    return `${file} cannot be written: ${reasonOf(error)}. If this command is killed on a host without /bin/sh, end workerd (process ${pid}) before the next start`
   }
 }
 
-/** A shell kills workerd when its input closes without a line, as it does when this process is killed. Without a shell, the next start ends workerd. */
+/** On a host without a shell, the next start ends workerd. */
 export function endWithThisProcess({ pid, ended }: { readonly pid: number; readonly ended: Promise<void> }): void {
-  const script = `trap '' INT TERM HUP QUIT USR1 USR2; read -r _ || kill -9 ${pid}`
-  const shell = spawn('/bin/sh', ['-c', script], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
-  shell.on('error', () => undefined).unref()
-  shell.stdin?.on('error', () => undefined)
-  void ended.then(() => shell.stdin?.end('\n'))
+  const watchdog = new Watchdog()
+  watchdog.start()
+  watchdog.watch(pid)
+  void ended.then(() => {
+    watchdog.forget(pid)
+    watchdog.stop()
+  })
 }
 
 /** The caller holds the lock of the folder, so no control plane runs. @throws BatonError DATA_FOLDER_IN_USE when the process does not end */

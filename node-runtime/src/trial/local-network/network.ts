@@ -23,6 +23,7 @@ import { planLayout } from '../../operator/network/layouts.ts'
 import { withMajorities } from '../../operator/network/plan.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { ListingError } from '../../platform/program/listing-error.ts'
+import { Watchdog } from '../../platform/program/watchdog.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
@@ -42,7 +43,6 @@ import { SiteLink } from './site-link.ts'
 import type { ClusterEpoch } from './timeline.ts'
 import { Timeline } from './timeline.ts'
 import { waitFor } from './wait.ts'
-import { Watchdog } from './watchdog.ts'
 
 const START_MS_MAX = 60_000
 const SWITCH_MS_MAX = 30_000

@@ -9,8 +9,8 @@ import { batonScript } from '../../platform/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../platform/program/exit-with-parent.ts'
 import { HEAP_OPTIONS } from '../../platform/program/heap-options.ts'
 import { ListingError } from '../../platform/program/listing-error.ts'
+import type { Watchdog } from '../../platform/program/watchdog.ts'
 import { nowMs } from './now.ts'
-import type { Watchdog } from './watchdog.ts'
 
 const LAST_LINES = 20
 

@@ -1,12 +1,12 @@
 /**
- * Ends processes that a killed demo leaves behind. A frozen node (SIGSTOP) does not notice that its standard input has closed, and workerd does
- * not check it. So a shell that outlives the demo kills all registered processes when its own input ends.
+ * Ends processes that a killed command leaves behind. A frozen node (SIGSTOP) does not notice that its standard input has closed, and workerd does
+ * not check it. So a shell that outlives the command kills all registered processes when its own input ends.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 
 /** Reads lines `+pid` and `-pid`, and kills the remaining processes at the end of input. Uses only builtins, so it starts in a millisecond. */
 const SCRIPT = `
-trap '' INT TERM HUP
+trap '' INT TERM HUP QUIT USR1 USR2
 pids=' '
 while read -r line; do
   pid="\${line#?}"
@@ -26,9 +26,12 @@ export class Watchdog {
   start(folder = ''): void {
     if (process.platform === 'win32') return
     // A separate session, so that a closed terminal or Ctrl-C does not end it too early.
-    this.#shell = spawn('sh', ['-c', SCRIPT, 'sh', folder], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+    this.#shell = spawn('/bin/sh', ['-c', SCRIPT, 'sh', folder], {
+      stdio: ['pipe', 'ignore', 'ignore'],
+      detached: true,
+    })
     this.#shell.on('error', () => undefined)
-    this.#shell.stdin!.on('error', () => undefined)
+    this.#shell.stdin?.on('error', () => undefined)
     this.#shell.unref()
   }
 
