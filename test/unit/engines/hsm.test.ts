@@ -392,3 +392,7 @@ test('[SG14] the library of a token stays loaded after a garbage collection', as
   const [key, texts] = [await tested(), [TEXT, TEXT, TEXT]]
   expect(await key.sign(texts)).toEqual(texts.map(VALIDATOR.sign))
 })
+
+test('[SG14] a short PIN leaves no note, which would help to guess it', () => {
+  expect(acceptedSign('31415', ownFiles().keyFile)).toBeNull()
+})

@@ -14,6 +14,8 @@ const UNCLEAR = '?\n'
 
 /** So few that even the node's key does not reveal the PIN. A mistyped PIN that matches by chance still gets only the limited logins of a PIN that has worked. */
 const ACCEPTED_CHARACTERS = 2
+/** A stolen disk may have the node's key too. The hash would leave 39 candidates for four digits, and a token may allow ten tries. Six digits leave 3,900. */
+const NOTED_PIN_LENGTH_MIN = 6
 
 /** How a token shows a wrong PIN: by the result of the login, or by `CKF_USER_PIN_COUNT_LOW`. PKCS#11 has no way to ask for that. */
 type Sign = 'result' | 'flag' | Accepted
@@ -21,9 +23,10 @@ type Accepted = `accepted ${string}`
 
 /**
  * The sign that a token has accepted this PIN. The node's key is part of the hash, so the data folder alone says nothing of the PIN. The inode and date of
- * the PIN file would not do: a mounted secret is a new file at each start. Null: the key cannot be read.
+ * the PIN file would not do: a mounted secret is a new file at each start. Null: the PIN is short, or the key cannot be read.
  */
 export function acceptedSign(pin: string, keyFile: string): Accepted | null {
+  if (pin.length < NOTED_PIN_LENGTH_MIN) return null
   try {
     return `accepted ${sha256(Buffer.from(JSON.stringify([readText(keyFile), pin]))).slice(0, ACCEPTED_CHARACTERS)}`
   } catch {
