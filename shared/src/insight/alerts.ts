@@ -200,7 +200,8 @@ const TABLE = {
     ...FAULT,
     fix: ['decide'],
     meaning: 'The owner has revoked the key of this node. The node gets no links, and cannot become master.',
-    remedy: 'If that was a mistake, [give the node a new key](network/keys.md#replace-the-key-of-a-node).',
+    remedy:
+      'Stop the node. If the revocation was a mistake, [give the node a new key](network/keys.md#replace-the-key-of-a-node).',
   },
   'authority-down': {
     ...FAULT,

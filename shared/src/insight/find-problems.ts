@@ -6,7 +6,7 @@ import type { Remedy } from '../formats/remedy.ts'
 import { alertRow, hasTrait } from './alerts.ts'
 import { withoutMaster } from './cluster-outcome.ts'
 import { hasWholeView } from './network-findings.ts'
-import { hasRunningMaster, isRetired, nodesOf } from './node-state.ts'
+import { hasRunningMaster, isRetired, nodesOf, runsRevoked } from './node-state.ts'
 import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './overview.ts'
 import { withPrerequisites } from './prerequisites.ts'
 import type { AtNode, Found, InNetwork, Places, Row } from './problem.ts'
@@ -44,7 +44,8 @@ function placesIn(network: InNetwork): { readonly [Of in keyof Places]: readonly
     return { ...network, cluster, now: outcomes[at]!, next, voting, isLed: hasRunningMaster(cluster) }
   })
   // Whoever asks on the host of an evicted node wants to know why it does not start.
-  const counts = (node: NodeFacts) => !isRetired(node) || (node.blockers?.length && !node.obstacles.includes('revoked'))
+  const counts = (node: NodeFacts) =>
+    node.up || !isRetired(node) || (node.blockers?.length && !node.obstacles.includes('revoked'))
   return {
     network: [network],
     cluster: clusters,
@@ -59,7 +60,11 @@ function problemsAt(code: ProblemCode, place: InNetwork & Partial<AtNode>): read
   const result = row.find(place)
   if (result === false) return []
   const clusters = cluster === undefined ? overview.clusters : [cluster]
-  return [result === true ? {} : result].flat().map((found: Found) => {
+  // Whatever else a revoked node lacks follows from its revocation.
+  const counts = ({ alert = '' }: Found) =>
+    !(node && runsRevoked(node)) || alert === 'revoked' || hasTrait(alert, 'of-safety')
+  const all = [result === true ? {} : result].flat().filter(counts)
+  return all.map((found: Found) => {
     const named = found.nodes ?? found.unheard ?? (node && [node.node])
     const nodes = named
       ? clusters.flatMap((facts) => facts.nodes).filter((one) => named.includes(one.node))
@@ -133,13 +138,15 @@ function concerns({ nodes, plan }: Problem, node: NodeId): boolean {
 
 /** Why a node has no links, as the node or its host has shown. */
 function isSeenOnHost({ code, alert }: Problem): boolean {
-  return code === 'node-cannot-start' || code === 'node-hangs' || alert === 'disk-stopped'
+  return code === 'node-cannot-start' || code === 'node-hangs' || alert === 'disk-stopped' || alert === 'revoked'
 }
 
-/** LM7: a node that has stopped for its disk opens no connection. If only such nodes answer, nothing is known of the others or of the control plane. */
+/** LM7, ID8: a node that has stopped for its disk, or is revoked, has no link. If only such nodes answer, nothing is known of the others or of the control plane. */
 function isBlind(overview: Overview): boolean {
-  const heard = nodesOf(overview.clusters).filter(({ up }) => up)
-  return !hasWholeView(overview) && heard.length > 0 && heard.every((node) => hasAlert(node, 'disk-stopped'))
+  const heard = overview.clusters.flatMap(({ nodes }) => nodes).filter(({ up }) => up)
+  // That the control plane sees no split does not tell such a node who runs.
+  if (hasWholeView({ ...overview, isSplitTold: false })) return false
+  return heard.length > 0 && heard.every((node) => hasAlert(node, 'disk-stopped', 'revoked'))
 }
 
 /** A lost master keeps its own line while its cluster has a running node, because its remedy says why that node does not take over. */

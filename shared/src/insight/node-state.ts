@@ -5,8 +5,13 @@ import { type ClusterFacts, hasAlert, type NodeFacts, reachEachOther } from './o
 import type { Found } from './problem.ts'
 
 /** The registry keeps nodes that were taken out of service. */
-export function isRetired({ up, bar, obstacles }: NodeFacts): boolean {
-  return !up && (bar?.evicted === true || obstacles.includes('revoked'))
+export function isRetired(node: NodeFacts): boolean {
+  return node.up ? runsRevoked(node) : node.bar?.evicted === true || node.obstacles.includes('revoked')
+}
+
+/** ID8: every peer refuses it, so its missing links say nothing about the network. A revoked master keeps its links. */
+export function runsRevoked(node: NodeFacts): boolean {
+  return node.up && node.role !== 'master' && (node.obstacles.includes('revoked') || hasAlert(node, 'revoked'))
 }
 
 /** Without the retired nodes. */

@@ -2,7 +2,7 @@
 
 import { majorityOf } from '../core/mastership/arbiter/ballot.ts'
 import type { Remedy, Step } from '../formats/remedy.ts'
-import { nodesOf, silentHolders } from './node-state.ts'
+import { isRetired, nodesOf, silentHolders } from './node-state.ts'
 import {
   alertWith,
   type ClusterFacts,
@@ -58,7 +58,7 @@ function prerequisiteOf(step: Step, overview: Overview): Remedy | null {
   if (facts.arbiters === null && (isUnheard || !overview.controlPlaneUp)) return reachControlPlane(overview, nodes)
   // MJ1: an act of an operator needs a majority of the arbiter nodes.
   const arbiters = facts.arbiters ?? []
-  const silent = facts.nodes.filter(({ node, up }) => !up && arbiters.includes(node))
+  const silent = facts.nodes.filter((one) => (!one.up || isRetired(one)) && arbiters.includes(one.node))
   const stopping = nodes.filter(({ node, up }) => node === step.on && up && arbiters.includes(node))
   if (silent.length > 0 && arbiters.length - silent.length - stopping.length < majorityOf(arbiters)) {
     const able = silentHolders([{ ...facts, nodes: silent }])

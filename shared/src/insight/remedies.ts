@@ -6,7 +6,7 @@ import { remedyOfAlert } from './alert-remedies.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
 import { differs, lastBlockIn } from './lost-log-remedies.ts'
 import { isRetired, nodesOf, silentHolders } from './node-state.ts'
-import { alertWith, type ClusterFacts, hasAlert, type Overview } from './overview.ts'
+import { alertWith, type ClusterFacts, hasAlert, type Overview, reachEachOther } from './overview.ts'
 import { asFallback, freeSuccessor, sparesOf } from './prerequisites.ts'
 import type { AtNode, InCluster, InNetwork, Scene } from './problem.ts'
 import {
@@ -109,7 +109,7 @@ export function ofEngine(place: InCluster): Remedy {
 
 /** A silent node that is evicted counts as out of service, but it may only be cut off or down. */
 function joinOrBringBack({ nodes }: ClusterFacts): Remedy {
-  const evicted = nodes.filter((node) => isRetired(node) && !node.obstacles.includes('revoked'))
+  const evicted = nodes.filter((node) => !node.up && isRetired(node) && !node.obstacles.includes('revoked'))
   const { steps, otherwise } = revive(evicted)
   return remedy([decide('network/keys.md#join-a-new-node')], [...steps, ...otherwise])
 }
@@ -145,7 +145,14 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
   const lacksMaster = facts.nodes.some((node) => node.role === 'master' && isRetired(node))
   if (lacksMaster && needsFencing) return remedy(lastResort)
   if (nodes.length === 1 && reasons.includes('standby-required')) return joinOrBringBack(facts)
-  if (reasons.includes('no-majority')) return remedy([act('fix-network', names(nodes))])
+  if (reasons.includes('no-majority')) {
+    const revoked = facts.nodes.filter(
+      ({ node, obstacles }) => facts.arbiters?.includes(node) && obstacles.includes('revoked'),
+    )
+    const areLinked = nodes.every((a) => nodes.every((b) => a === b || reachEachOther(a, b)))
+    const replace = decide('network/own-arbiter.md#replace-a-host-or-its-key', names(revoked))
+    return remedy([revoked.length > 0 && areLinked ? replace : act('fix-network', names(nodes))])
+  }
   const isStuck = nodes.some((node) => hasAlert(node, 'recovery-stuck'))
   // With all members back, the chain may end the recovery without a risk.
   const elsewhere = silentHolders(overview.clusters)

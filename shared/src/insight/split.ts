@@ -5,6 +5,7 @@ import { LIMITS } from '../base/limits.ts'
 import type { LostSide, Split } from '../wire/split.ts'
 import { NO_LOSS, type StopReason } from './cluster-outcome.ts'
 import { explainLoss, type LossExplanation } from './loss.ts'
+import { runsRevoked } from './node-state.ts'
 import { type NodeFacts, type Overview, reachEachOther, sitesOf, votersOf } from './overview.ts'
 
 export function splitOf(overview: Overview): Split | null {
@@ -12,7 +13,7 @@ export function splitOf(overview: Overview): Split | null {
   const running = overview.clusters.flatMap(({ nodes }) => nodes.filter(({ up }) => up))
   const lost = now.chain === 'stops' ? lostSide(overview, now, running) : null
   if (lost !== null) return lost
-  const parted = partedSites(running)
+  const parted = partedSites(running.filter((node) => !runsRevoked(node)))
   const isCut = now.clusters.some(({ outcome, reasons }) => outcome === 'moves' || reasons.includes('no-side'))
   const { pairs, cutOff } = mastersApart(overview)
   // One host, or one link, is no split.

@@ -15,9 +15,9 @@ export function runningUnheard(nodes: readonly Surveyed[], split: Overview['spli
 
 /** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. */
 export function unreachedLines(nodes: readonly Surveyed[], running: readonly string[]): readonly string[] {
-  // LM7: such a node opens no link, so the network is not at fault.
+  // LM7, ID8: such a node has no link, so the network is not at fault.
   const stopped = nodes.flatMap(({ node, answer }) =>
-    answer?.health.reasons.some(({ code }) => code === 'disk-stopped') ? node : [],
+    answer?.health.reasons.some(({ code }) => code === 'disk-stopped' || code === 'revoked') ? node : [],
   )
   const telling = nodes.flatMap(({ node, answer }) => {
     const unreached = answer?.status.peers?.unreached?.filter((one) => !stopped.includes(one.node))
