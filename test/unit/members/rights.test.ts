@@ -1,6 +1,8 @@
 /** What newcomers, former members and replaced owner keys can do on the ledger. */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, PublicKey } from '@baton/shared/base/ids'
+import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import type { Motion } from '@baton/shared/formats/members/change'
 import { memberIn } from '@baton/shared/formats/members/member-list'
@@ -134,4 +136,20 @@ test('[MB8] the old key, and no other, ends the claim at any time before the rep
   expect([take(ledger, CAROL), mints(ledger, O4)]).toEqual(['CHANGE_REFUSED', true])
   ledger.change(CLAIM)
   expect(take(ledger, CAROL)).toBe('CHANGE_REFUSED')
+})
+
+test('[MB7] admission tells a former member why its key does not mint, and the receipt keeps its released text', () => {
+  const ledger = new Consortium()
+  ledger.join()
+  ledger.sign(ejection(C4), O1, O2, O3, O5)
+  ledger.block()
+  const admit = (key: PublicKey) =>
+    admitTransaction(sha256, ledger.chain, signed(key, mint(ALICE, 1)), ledger.store, ledger.context.application)
+  const why = 'only owner keys of the genesis mint, or the keys that took their place'
+  expect(admit(O4)).toMatchObject({ why: expect.stringMatching(/^NOT_A_MINTER: .* was ejected/) })
+  expect(admit(BOB)).toMatchObject({ why: `NOT_A_MINTER: ${why}` })
+  expect(ledger.send(O4, { kind: 'replace-minter', to: BOB })).toMatchObject({
+    code: 'NOT_A_MINTER',
+    why: expect.stringContaining(why),
+  })
 })

@@ -57,7 +57,11 @@ export function admitTransaction(
       ? (checkWork(hash, chain, signed, reader, application) ?? checkWithin(chain, signed, reader, application))
       : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
   if (check.ok) return { ok: true, kind: 'new' }
-  const why = `${check.code}: ${check.why}`
+  // MB7, MB8: the ledger's own text goes into receipts, so only admission can name this reason.
+  const hasEnded =
+    check.code === 'NOT_A_MINTER' &&
+    storedState(reader, chain).changedMembers?.()?.ended.includes(signed.transaction.sender)
+  const why = `${check.code}: ${hasEnded ? 'this key no longer mints: its member has left or was ejected, or the members have replaced the key' : check.why}`
   // An application names the action as in a receipt, which has only a text for it.
   const { action: at } = readRefusal(why)
   const reason = { refusal: check.code, ...(at !== undefined && { action: at }) }
