@@ -147,6 +147,7 @@ describe('a network with clusters that have arbiter nodes', { timeout: TIMEOUT_M
       ['c1-n1', await keyOf('c1-n3'), out, 'the key of an arbiter node of c1'],
       ['c1-n1', 'abc', out, 'not a public key'],
       ['c1-n1', free, [], '--authority-url to send the notice, or --out'],
+      ['c1-n1', free, [], 'BATON_AUTHORITY_URL alone does not send it'],
       ['c2-n1', free, [...out, '--cluster', 'c2'], 'the control plane keeps the registry of c2'],
     ]
     for (const [node, key, more, why] of cases) {

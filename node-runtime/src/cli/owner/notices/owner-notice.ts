@@ -19,7 +19,8 @@ type Said = Exclude<Notice, { readonly kind: 'ownerRotation' }>
 export function checkNoticeOptions({ authorityUrl, url, out, reason }: NoticeOptions): void {
   if (authorityUrl === undefined && url === undefined && out === undefined) {
     throw new BatonError('BAD_REQUEST', 'give --authority-url to send the notice, or --out to write it to a file', {
-      remedy: 'without a control plane, give the address of a node as --url',
+      remedy:
+        'a notice is permanent, so BATON_AUTHORITY_URL alone does not send it. Without a control plane, give the address of a node as --url',
     })
   }
   if (reason.length > LIMITS.operatorTextCharacters) {
