@@ -28,9 +28,7 @@ export function problemLine(problem: Problem): string {
 export function remedyLines(problems: readonly Problem[], heading = 'To do:'): readonly string[] {
   const [problem, ...further] = toDo(problems)
   if (problem === undefined) return []
-  const [steps, advice = []] = [remedyTexts(problem, DIAGNOSIS_TEXTS, further), alertAdvice(problem)]
-  // The advice can name a condition of a command, so it must be read before the command is typed.
-  const lines = (problem.plan.steps.some(({ kind }) => kind === 'run') ? [advice, steps] : [steps, advice]).flat()
+  const lines = remedyTexts(problem, DIAGNOSIS_TEXTS, further, alertAdvice)
   return lines.map((line, at) => `${at === 0 ? heading : ' '} ${plain(line)}`)
 }
 

@@ -9,6 +9,7 @@ import type { NotedCode } from './problems.ts'
 
 /** How long a switch is news. */
 const RECENT_MS = 600_000
+const ALERTS_PAGE = 'docs/reference/alerts.md'
 
 export function problemText({ code, subject, isDown }: Problem, texts: DiagnosisTexts): string {
   return texts.problems[code](subject, isDown === true)
@@ -44,9 +45,18 @@ export function remedyTexts(
   problem: Problem,
   texts: DiagnosisTexts,
   further: readonly Problem[] = [],
+  adviceOf: (problem: Problem) => string | undefined = () => undefined,
 ): readonly string[] {
-  const said = ({ code, plan: { steps } }: Problem, none: string) =>
-    `${steps.length === 0 ? `${none} ` : stepsText(steps, texts)}${texts.notes[code as NotedCode] ?? ''}`
+  const said = (one: Problem, none: string) => {
+    const { steps } = one.plan
+    const text = `${steps.length === 0 ? `${none} ` : stepsText(steps, texts)}${texts.notes[one.code as NotedCode] ?? ''}`
+    const advice = adviceOf(one) ?? ''
+    // Such a step only names the page that has the advice.
+    if (steps.some((step) => step.kind === 'act' && step.what === ALERTS_PAGE)) return `${advice} ${text}`.trim()
+    if (one !== problem) return text
+    // The advice can name a condition of a command, so it must be read before the command is typed.
+    return steps.some(({ kind }) => kind === 'run') ? `${advice}\n${text}` : `${text}\n${advice}`
+  }
   const { otherwise } = problem.plan
   return [
     said(problem, texts.nothing),

@@ -1,7 +1,8 @@
 /** SG8: whether a cluster votes in the chain of its engine, in sentences. */
 import { span } from '../core/mastership/registry/operators/explain.ts'
 import type { NodeEngine } from '../formats/engine-report.ts'
-import { awaitsAdoption, type Voting, votes } from './voting.ts'
+import type { ClusterFacts } from './overview.ts'
+import { awaitsAdoption, type Voting, votes, votingIn } from './voting.ts'
 
 /** The first line of `baton status` and `baton explain`. */
 export function votingLine(cluster: string, voting: Voting): string {
@@ -12,6 +13,16 @@ export function votingLine(cluster: string, voting: Voting): string {
   if (height === 0) return `${head} The chain ${plain(id)} has no block yet.`
   const last = `its last block came ${span(lastBlockMsAgo)} ago`
   return `${head} The chain ${plain(id)} is at height ${height}, ${last}, and ${missed} of its last ${blocks} blocks lack the vote.`
+}
+
+/** Corrects the arbiter's explanation, which begins with that line. Only the master itself knows at once that it has stalled. */
+export function withHeldBack<Told extends { readonly lines: readonly string[] }>(
+  told: Told,
+  facts?: ClusterFacts,
+): Told {
+  const voting = facts && 'voting' in told ? votingIn(facts) : null
+  if (voting?.state !== 'held-back') return told
+  return { ...told, voting, lines: [votingLine(facts!.cluster, voting), ...told.lines.slice(1)] }
 }
 
 function verdictOf(voting: Voting): string {

@@ -313,7 +313,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'a control plane that others reach is not blamed',
     { 'c1-n2': alerts('authority-down') },
     {},
-    /To do: Fix the network of c1-n2.*\n.*authority.url/,
+    /To do: Fix the network of c1-n2.*\n.*outbound.*\n.*authority.url/,
   ],
   [
     'a rebuild names its host, and first asks whether another node has the log',
@@ -385,7 +385,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'giving up old blocks is a choice for a person, and no correction',
     { 'c1-n3': alerts('last-copy') },
     {},
-    /To do: See docs.reference.alerts.md(?!.*Correct)/s,
+    /To do: Let one node .* See docs.reference.alerts.md(?!.*Correct)/s,
   ],
 ])('[DG4] %s', (_, changes, rest, expected) => {
   expect(diagnosisLines(diagnose(overviewOf(changes, rest))).join('\n')).toMatch(expected)

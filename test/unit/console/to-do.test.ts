@@ -6,7 +6,7 @@ import { takeoverTexts } from '@baton/shared/insight/diagnosis-sentences'
 import { DIAGNOSIS_TEXTS } from '@baton/shared/insight/diagnosis-texts'
 import { PROBLEM_CODES, PROBLEMS } from '@baton/shared/insight/problems'
 import { votingOf } from '@baton/shared/insight/voting'
-import { votingLine } from '@baton/shared/insight/voting-lines'
+import { votingLine, withHeldBack } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { problemLines } from '../../../node-runtime/src/operator/drill/redundancy.ts'
@@ -170,4 +170,27 @@ test('[DG4, RG13] a node says that a freeze needs its operator, so the advice do
     })
   expect(stepsWith()).toEqual(['start c1-n3'])
   expect(stepsWith('frozen-by-operator')).toEqual(['start c1-n3', 'decide'])
+})
+
+test('[DG4] the advice of an alert stands with its own cause, before the page that has it', () => {
+  const linesOf = (other: object) =>
+    diagnosisLines(diagnose(overviewOf({ 'c1-n3': alerts('last-copy'), 'c2-n3': other })))
+  expect(linesOf(alerts('memory-short')).slice(2)).toEqual([
+    expect.stringMatching(/^To do: Let one node of the cluster archive/),
+    expect.stringMatching(/^ {2}Also: c2-n3/),
+  ])
+  expect(linesOf({ up: false }).join('\n')).toMatch(/Also: c1-n3 .*last-copy. Let one node/)
+})
+
+test('[SG8] explain says that a stalled master does not vote, before the blocks show it', () => {
+  const standing = { id: 'hub', height: 9, lastBlockMsAgo: 1, membership: 'in', missedInRow: 0 }
+  const engine = { kind: 'cometbft', problem: null, chain: { standing, blocks: 9, missed: 0 } }
+  const told = { voting: { state: 'votes' }, lines: ['c1 votes', 'more'] }
+  const seen = (...codes: string[]) =>
+    withHeldBack(told, overviewOf({ 'c1-n1': { engine, ...alerts(...codes) } }).clusters[0])
+  expect(seen()).toBe(told)
+  expect(seen('stalled')).toMatchObject({
+    voting: { state: 'held-back' },
+    lines: [expect.stringMatching(/^NOT VOTING/), 'more'],
+  })
 })

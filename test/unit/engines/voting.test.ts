@@ -4,10 +4,11 @@ import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
 import { votingIn, votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
 import { expect, test } from 'vitest'
-import { engineReasons } from '../../../node-runtime/src/daemon/engines/engine-status.ts'
+import { engineReasons, watchEngine } from '../../../node-runtime/src/daemon/engines/engine-status.ts'
 import { healthOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { absentOf, votingsIn } from '../../../node-runtime/src/operator/status/network-lines.ts'
+import { testNode } from '../../support/test-node.ts'
 import { overviewOf, problemsOf } from '../console/overviews.ts'
 
 const [MASTER, STANDBY] = ['n1', 'n2'] as [NodeId, NodeId]
@@ -144,4 +145,21 @@ test('[SG8] a master that waits for a standby does not vote, although the last b
   expect(absentOf(votingsIn(overview), [{ cluster: 'c1' }])).toEqual(['c1'])
   expect(votingIn(overview.clusters[0]!)).toMatchObject({ state: 'held-back' })
   expect(problemsOf(overview).map(({ code }) => code)).not.toContain('engine-absent')
+})
+
+test.each([
+  ['stalled', 0],
+  ['disk-fills', 1],
+])('[SG8] while the last blocks have the vote, the gauge of a master with the alert %s is %i', (code, value) => {
+  const gauges = new Map<string, number>()
+  const metrics = { clear() {}, set: gauges.set.bind(gauges) }
+  const node = {
+    ...testNode(),
+    metrics,
+    alerts: { watchAll() {}, reasons: () => [{ code }] },
+    on: (_: string, refresh: () => void) => refresh(),
+  }
+  const engine = { behind: () => null, report: () => ({ kind: 'cometbft' }), voting: () => ({ state: 'votes' }) }
+  watchEngine(node as never, engine as never)
+  expect(gauges.get('baton_engine_voting')).toBe(value)
 })

@@ -4,6 +4,7 @@ import { diagnosisLines, summaryOf } from '@baton/shared/insight/describe-diagno
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import { PROBLEMS } from '@baton/shared/insight/problems'
+import { withHeldBack } from '@baton/shared/insight/voting-lines'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
 import { startOf } from '../../operator/status/start.ts'
@@ -16,8 +17,10 @@ import type { OperatorOptions } from '../options.ts'
 /** Shows whether the cluster could fail over now, to which node, and what is missing. */
 export async function explain(cluster: string, options: OperatorOptions): Promise<void> {
   await connected(options, async (connection) => {
-    const told = await connection.client.explain(cluster)
+    const answer = await connection.client.explain(cluster)
     const found = await diagnosisThrough(connection).catch(() => null)
+    const facts = found?.overview.clusters.find((one) => one.cluster === cluster)
+    const told = withHeldBack(answer, facts)
     if (options.json === true) {
       printJson({ ...told, diagnosis: found && summaryOf(found) })
       return

@@ -5,7 +5,6 @@ import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { NodeAlertCode } from '@baton/shared/insight/alerts'
 import { missesMany, type Voting, votes } from '@baton/shared/insight/voting'
 import { votingPhrase } from '@baton/shared/insight/voting-lines'
-import type { Metrics } from '../../platform/metrics/metrics.ts'
 import type { Node } from '../node.ts'
 import type { Reason } from '../status/health.ts'
 import type { ChainEngine } from './chain-engine.ts'
@@ -22,7 +21,7 @@ export function watchEngine(node: Node, engine: WatchedEngine): void {
   node.alerts.watchAll(() => engineReasons(engine, isLeading(node.state())))
   node.status('engine', () => engine.report())
   node.status('voting', () => engine.voting())
-  node.on('metrics', () => refreshEngineGauges(node.metrics, engine))
+  node.on('metrics', () => refreshEngineGauges(node, engine))
 }
 
 const CODE_OF_STATE: Readonly<Record<Voting['state'], NodeAlertCode | null>> = {
@@ -67,12 +66,16 @@ function ownReasons(engine: WatchedEngine): readonly Reason[] {
 }
 
 /** SG8: what is unknown is absent. */
-function refreshEngineGauges(metrics: Metrics, engine: WatchedEngine): void {
+function refreshEngineGauges({ metrics, alerts }: Node, engine: WatchedEngine): void {
   const [kind, voting] = [engine.report()?.kind, engine.voting()]
   const chain = voting?.chain ?? undefined
+  const isStalled = () => alerts.reasons().some(({ code }) => code === 'stalled')
   const values = [
     ['baton_engine_ready', engine.behind() === null],
-    ['baton_engine_voting', voting === undefined || voting.state === 'unknown' ? undefined : votes(voting)],
+    [
+      'baton_engine_voting',
+      voting === undefined || voting.state === 'unknown' ? undefined : votes(voting) && !isStalled(),
+    ],
     ['baton_engine_height', chain?.height],
     ['baton_engine_last_block_seconds', chain && chain.lastBlockMsAgo / 1_000],
     ['baton_engine_missed_blocks', chain?.missed],
