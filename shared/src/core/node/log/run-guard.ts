@@ -1,7 +1,7 @@
 /** Runs the guard: writes entries, and releases acts when their entries are held. */
 
 import { unreachable } from '../../../base/assert.ts'
-import { type LogIndex, type Ms, type NodeId, sameToken } from '../../../base/ids.ts'
+import { type LogIndex, type Ms, type NodeId, sameToken, type Token } from '../../../base/ids.ts'
 import { reject } from '../../../base/step.ts'
 import { decodeContent, encodeContent } from '../../../formats/log/content-codec.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
@@ -38,12 +38,21 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
   if (step.state.log.catchUp?.base && !sameToken(before.token, taken.state.token)) endCatchUp(step)
   noteRemovals(step, before)
   reject(step, taken.rejected)
+  const { crossing } = step.state.log
+  if (crossing !== null && taken.write.length > 0) storeCrossed(step, crossing)
   step.write.push(...taken.write)
   for (const write of taken.write) if (write.kind === 'required') setLog(step, { required: write.required })
   for (const send of taken.stream ?? []) if (send.kind === 'peer') step.stream.push(send)
   step.timers.push(...taken.timers)
   step.events.push(...taken.events)
   for (const send of taken.send) route(step, send)
+}
+
+/** RC3: from here on, this log may lack entries of the last clean epoch. */
+export function storeCrossed(step: CurrentStep, token: Token): void {
+  const { crossed } = step.state.log
+  if (crossed === null || !sameToken(crossed, token)) step.write.push({ kind: 'crossed', token })
+  setLog(step, { crossed: token, crossing: null })
 }
 
 /** EL10: a busy cluster gives a standby as much time as its master. */

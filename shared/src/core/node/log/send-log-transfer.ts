@@ -13,7 +13,7 @@ import type { OwnToken } from '../../mastership/store.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { onlyLogged } from '../peers/later-copies.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { runGuard } from './run-guard.ts'
+import { runGuard, storeCrossed } from './run-guard.ts'
 
 /** EL5, GU3: the guard promises the highest token at once, and follows its master as soon as this log may be cut. */
 export function followMaster(step: CurrentStep, own: OwnToken): void {
@@ -42,7 +42,8 @@ function crosses(state: NodeState, token: Token): boolean {
   const { guard, log } = state
   if (isRecovering(state, token)) return true
   // A log that has crossed is still the one from before, until it has an entry of that token or a later one.
-  if (log.crossed !== null && compareTokens(guard.last.token, log.crossed) < 0) return true
+  const crossed = log.crossing ?? log.crossed
+  if (crossed !== null && compareTokens(guard.last.token, crossed) < 0) return true
   // It was already crossing under an earlier token, and has not attached to that master yet.
   if (guard.role.kind === 'following' && guard.role.across && !guard.role.attached) return true
   if (compareTokens(token, guard.token) === 0) return false
@@ -60,13 +61,10 @@ function mustTransfer(state: NodeState, { token, node }: OwnToken): boolean {
   return state.log.crossed === null || !sameToken(state.log.crossed, token)
 }
 
-/** The mark is on disk before anything is cut. */
+/** Under a recovering grant, `crossed` is stored with the first change of the log. Until then, the log counts for the next recovering master too. */
 function cross(step: CurrentStep, token: Token, master: NodeId): void {
-  const { crossed } = step.state.log
-  if (crossed === null || !sameToken(crossed, token)) {
-    setLog(step, { crossed: token })
-    step.write.push({ kind: 'crossed', token })
-  }
+  setLog(step, { crossing: token })
+  if (!isRecovering(step.state, token)) storeCrossed(step, token)
   runGuard(step, { kind: 'follow', token, master, across: true })
 }
 

@@ -171,6 +171,8 @@ export interface LogState {
   readonly recovered: Token | null
   /** RC3, on disk: the newest token that this log has followed across a recovering grant. The log may have been cut for it. */
   readonly crossed: Token | null
+  /** RC3: becomes `crossed` with the next change of the log. */
+  readonly crossing: Token | null
   /** RC3: set while this node transfers its log to a recovering master. */
   readonly outgoingTransfer: OutgoingTransfer | null
 }
@@ -187,5 +189,6 @@ export const BLANK_LOG = {
   fetchedUpTo: 0,
   withheldAck: null,
   requests: 0,
+  crossing: null,
   outgoingTransfer: null,
 } satisfies Partial<LogState>
