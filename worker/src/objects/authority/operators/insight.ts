@@ -64,14 +64,15 @@ export class Insight {
     const frozen = registry.status === 'absent' ? null : whyStill({ registry, hearing }, clock.now())
     if (registry.status !== 'founded') return { facts: { ...known, frozen }, top: null }
     const times = { now: clock.wallNow(), since: registry.lastGrant.issuedAt }
-    const recorded = registryFacts(await credentials.view(registry), times, (node) => sightings.see(registry, node))
+    const view = await credentials.view(registry)
+    const recorded = registryFacts(view, times, (node) => sightings.see(registry, node))
     const graceMs = known.arbiters === null ? registry.policy.startupGraceMs - (clock.now() - hearing.startedAt) : 0
     return {
       facts: {
         ...known,
         ...recorded,
         frozen,
-        ...(registry.frozen !== null && registry.restoresItself !== true && { isFrozenByOperator: true }),
+        ...(view.isFrozenByOperator && { isFrozenByOperator: true }),
         isFenced: permissionsInForce(registry, hearing, { now: clock.now(), wallClock: times.now }).fenced !== null,
         ...policyFacts(recordedPolicy(registry)),
         graceMs: Math.max(0, Math.ceil(graceMs)),
