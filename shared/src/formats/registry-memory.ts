@@ -52,6 +52,8 @@ export interface RegistryMemory<Promised = Jws> {
   readonly hearsay?: Credential | undefined
   /** The node is linked with the other masters of a quorum. They know the grants under which its member has voted, and its votes. */
   readonly hasWitnesses?: boolean | undefined
+  /** The network has four voters or more, so a voter may have seen a vote of which those witnesses say nothing. */
+  readonly toleratesFaults?: boolean | undefined
   /** All that is shown with this is on disk. Only answers to `wantShown` wait for the commit. */
   readonly isStored: boolean
 }

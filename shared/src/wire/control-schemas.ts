@@ -285,6 +285,7 @@ const memorySchema = z.object({
     .nullable(),
   hearsay: credential.optional(),
   hasWitnesses: z.boolean().optional(),
+  toleratesFaults: z.boolean().optional(),
   isStored: z.boolean(),
 })
 

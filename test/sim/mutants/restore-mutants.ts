@@ -181,9 +181,24 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ]),
   defect('emptied-outsider-skipped', 'only the sync set can have had a hidden master', sceneSpec('unheardAddition'), [
     BEST,
-    'return answered.filter(',
-    'return syncSet.filter(',
+    '[] : withoutProof(restore)',
+    '[] : emptied',
   ]),
+  by(
+    'NW3 no two acts for one height, round and type',
+    defect(
+      'quorum-witnesses-all',
+      'an emptied node outside the sync set starts no recovery',
+      sceneSpec('unlinkedWitness'),
+      off(BEST, 'memory?.toleratesFaults'),
+    ),
+  ),
+  defect(
+    'expired-token-refused',
+    'an empty registry does not admit the nodes of a view',
+    sceneSpec('expiredTokens'),
+    off(OFFER, '!registry.members.has(one.node)'),
+  ),
   defect(
     'witnesses-sampled-once',
     'a restore ends although its witnesses were away at the promise',

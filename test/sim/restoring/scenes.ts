@@ -57,6 +57,62 @@ export const SCENES = {
       demandOperator(play, standby)
     },
   },
+  unlinkedWitness: {
+    title: '[RG13, RC1] a member contradicts no vote of an emptied node that only an unlinked member has seen',
+    network: [4, 2],
+    play(play) {
+      const { master, standby, world, deciding, stage } = play
+      const hidden = [standby, ...world.nodesOf('c4')]
+      const others = stage.hosts.filter((host) => !hidden.includes(host))
+      HISTORIES.removal(play)
+      play.start()
+      world.run(10_000, () => isStandby(play, standby))
+      play.kill([master])
+      for (const one of hidden)
+        for (const other of others) if (one.cluster !== other.cluster) world.cut(one.node, other.node)
+      // The directory is lost with the registry, so it must not learn of the next grant.
+      deciding.isPublishing = false
+      for (const { node } of world.nodesOf('c4')) world.cutEdge(node)
+      play.demand('a failover works', () => play.master === standby)
+      world.submit(standby.node, 'hidden')
+      play.run(3_000)
+      const to = deciding.another(null)
+      play.stopAllBut(to)
+      empty(play, standby)
+      for (const { node } of world.nodesOf('c4')) world.cut(standby.node, node)
+      play.point(to)
+      play.start()
+      play.demand('RG13 the registry is restored', () => play.deciding === to)
+      play.run(8_000)
+      for (const one of hidden) for (const other of stage.hosts) if (one !== other) world.mend(one.node, other.node)
+      play.demand('RG13 the cluster is whole again', () => play.isWhole())
+    },
+  },
+  emptiedOutsider: {
+    title: '[RG13] an emptied node outside the sync set starts no recovery if every quorum has all members',
+    network: [2, 3],
+    play(play) {
+      const { master, standby, hosts } = play
+      const to = play.deciding.another(null)
+      play.stopAllBut(to)
+      empty(play, hosts.find((host) => host !== master && host !== standby)!)
+      play.point(to)
+      play.start()
+      play.demand('RG13 the cluster is whole again', () => play.deciding === to && play.isWhole(), 10_000)
+    },
+  },
+  expiredTokens: {
+    title: '[RG13] an empty registry admits the nodes whose join tokens have expired',
+    network: [1, 3],
+    play(play) {
+      const to = play.deciding.another(null)
+      for (const host of play.hosts) host.hasExpiredToken = host !== play.standby
+      play.stopAllBut(to)
+      play.point(to)
+      play.demand('RG13 the registry is restored', () => play.deciding === to && play.isWhole())
+      HISTORIES.failover(play)
+    },
+  },
   lostWitness: {
     title: '[RG13, RC3] a restore beside an emptied standby needs no operator when a link drops at the promise',
     network: [2, 2],

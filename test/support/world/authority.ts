@@ -83,6 +83,8 @@ export class EdgeAuthority implements WorldAuthority {
   living = new Set<EdgeAuthority>([this])
   /** While this is set, it collects what the authority says of its decisions. */
   delayed: (() => void)[] | null = null
+  /** False: its grants do not reach the directory. */
+  isPublishing = true
   /** The newest statement of a master about its sync set. */
   reshaped: RecordedReshape | null = null
   /** RG8: an operator ended a restore before all nodes had shown what they hold. Anything held in generations below this one may be lost. */
@@ -213,7 +215,7 @@ export class EdgeAuthority implements WorldAuthority {
     this.#ports.stepped(this, before, input, done)
     const view = this.view()
     for (const send of done.send) {
-      if (send.kind === 'directory' && view !== null) {
+      if (send.kind === 'directory' && view !== null && this.isPublishing) {
         this.#published = newestGrant(this.state)
         if (this.delayed === null) this.#ports.granted(view)
         else this.delayed.push(() => this.#ports.granted(view))

@@ -4,6 +4,7 @@ import type { ClusterId, Generation, NetworkId, NodeId } from '@baton/shared/bas
 import { relaysReshapes } from '@baton/shared/core/mastership/election/reporting'
 import type { RegistrySend } from '@baton/shared/core/mastership/registry/messages'
 import { type UnsignedRequest, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
+import type { Created } from '@baton/shared/core/mastership/registry/types'
 import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { Offer } from '@baton/shared/formats/registry-memory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
@@ -105,6 +106,10 @@ export class Edge {
     if (!this.up || !host.alive || this.#sessionOf(host) !== null || !this.#ways.isWhole(host.node)) return
     const authority = this.#authority(host)
     if (authority.revoked.has(host.node)) return
+    if (host.hasExpiredToken && !(authority.state.registry as Created).members.has(host.node)) {
+      this.#comeBack(host)
+      return
+    }
     this.#sessions += 1
     const session = `${host.node}/${host.life}/${this.#sessions}`
     this.#ends.set(session, authority)

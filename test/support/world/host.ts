@@ -94,6 +94,8 @@ export class Host {
   clusterLoss = 0
   isApiHung = false
   isSignerSlow = false
+  /** RG13: the join token that signed its certificate has expired, so only a registry that knows the node admits it. */
+  hasExpiredToken = false
   /** Gets the time of each commit. */
   onCommit: ((ms: number) => void) | null = null
   /** ID8: nodes whose key is revoked, as stored on its disk. After a wipe the host is told again. */

@@ -117,7 +117,9 @@ export class Promises {
     }
     for (const grant of authorities.get(cluster)!.grants)
       if (grant.generation < generation && compareTokens(grant, lastGrant) > 0) grant.isOverruled = true
-    const mayBeEmptied = is.syncSet.some((node) => hosts.get(node)!.lostDisks > 0)
+    const mayBeEmptied = [...is.syncSet, ...(recovery?.lastClean.short ?? [])].some(
+      (node) => hosts.get(node)!.lostDisks > 0,
+    )
     if (recovery?.lastClean.short !== undefined && mayBeEmptied) return
     const { registry: earlier } = authorities.get(cluster)!.state
     if (earlier.status !== 'founded' || !sameToken(earlier.lastGrant, lastGrant)) return

@@ -2,6 +2,7 @@
 
 import { sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import { faultsTolerated } from '../../../base/quorum.ts'
 import { KEPT_FIELDS, type KeptView, type SignedOffer } from '../../../formats/registry-memory.ts'
 import type { RegistryView } from '../../../formats/registry-view.ts'
 import { isNewer } from '../../mastership/election/known.ts'
@@ -9,6 +10,7 @@ import type { ToAuthority } from '../../mastership/registry/node-requests.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import { linkedMasters, reachesQuorum } from '../peers/masters.ts'
 import { knownNodes, type NodeState } from '../state.ts'
+import { votersNow } from '../voters.ts'
 
 /**
  * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. If a node must re-sync because of its disk
@@ -30,6 +32,7 @@ export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority
     hearsay: own === undefined ? known?.credential : undefined,
     // The votes that a signer gives to its engine do not reach the other members.
     hasWitnesses: config.signs !== true && linkedMasters(state).length > 0 && reachesQuorum(state),
+    toleratesFaults: faultsTolerated(votersNow(state).length) > 0,
     isStored,
   }
   return { t: 'shown', credential: own?.credential ?? null, reshape, memory }

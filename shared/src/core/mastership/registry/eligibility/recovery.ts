@@ -57,9 +57,13 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   const short = clean.syncSet.filter((node) => {
     return node === claim.node ? !hasWholeLog(registry, hearing, claim) : logIsShort(hearing, node)
   })
-  if (short.length === 0) return registry.recovery ?? { lastClean: clean }
+  return { lastClean: withShort(clean, short) }
+}
+
+export function withShort(clean: LastClean, short: readonly NodeId[]): LastClean {
+  if (short.length === 0) return clean
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
-  return { lastClean: { ...clean, syncSet, short: [...(clean.short ?? []), ...short] } }
+  return { ...clean, syncSet, short: [...(clean.short ?? []), ...short] }
 }
 
 /** RG13: the mark of a recovering grant, from the view on which its claim was based; null for any other view. It does not say which logs seemed short. */

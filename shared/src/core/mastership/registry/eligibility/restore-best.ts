@@ -12,7 +12,7 @@ export interface Best {
   readonly version: Version
   /** Why a newer master or sync set may exist; null: none can. */
   readonly doubt: string | null
-  /** RG13: the nodes of the sync set that may have lost their disks, if nothing else is in doubt. */
+  /** RG13: the nodes whose lost disks make the cluster recover, if nothing else is in doubt. */
   readonly emptied: readonly NodeId[]
 }
 
@@ -44,7 +44,10 @@ export function bestOf(registry: Created): Best | null {
   const silent = syncSet.filter((node) => !provesGrant(restore.shown.get(node)))
   const waits = silent.length === 0 ? null : `restore in progress: waiting for the grants of ${named(silent)}`
   const hasAnswered = (node: NodeId) => restore.shown.get(node)?.memory !== undefined
-  const emptied = conflict === null && silent.every(hasAnswered) ? silent : []
+  // Any node may have been master unseen. Witnesses rule that out only if every voter is one, and none may lie.
+  const mayBeHidden = [...restore.shown.values()].some(({ memory }) => memory?.toleratesFaults)
+  const suspects = mayBeHidden ? withoutProof(restore) : silent
+  const emptied = conflict === null && silent.every(hasAnswered) ? suspects : []
   return { grant, syncSet, version, doubt: conflict ?? waits, emptied }
 }
 
@@ -52,12 +55,14 @@ export function bestOf(registry: Created): Best | null {
  * RG13: the nodes that may have been master unseen on a disk that is lost, while no other member could tell. The sync set is not enough: its master may
  * not have heard of an addition. A recovery beside an emptied node needs the witnesses of a node whose log counts.
  */
-export function unwitnessed({ shown }: Restore, { syncSet, emptied }: Best): readonly NodeId[] {
-  const answered = [...shown.keys()]
+export function unwitnessed(restore: Restore, { syncSet, emptied }: Best): readonly NodeId[] {
   const intact = syncSet.filter((node) => !emptied.includes(node))
-  const asked = emptied.length > 0 && intact.length > 0 ? intact : answered
-  if (asked.some((node) => shown.get(node)?.memory?.hasWitnesses)) return []
-  return answered.filter((node) => !provesGrant(shown.get(node)))
+  const asked = emptied.length > 0 && intact.length > 0 ? intact : [...restore.shown.keys()]
+  return asked.some((node) => restore.shown.get(node)?.memory?.hasWitnesses) ? [] : withoutProof(restore)
+}
+
+function withoutProof({ shown }: Restore): readonly NodeId[] {
+  return [...shown.keys()].filter((node) => !provesGrant(shown.get(node)))
 }
 
 function provesGrant(shown: Shown | undefined): boolean {

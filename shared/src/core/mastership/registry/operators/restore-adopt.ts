@@ -6,7 +6,7 @@ import type { KeptView } from '../../../../formats/registry-memory.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'
 import type { Grant } from '../../../../formats/statements/types.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
-import { markFromBasis } from '../eligibility/recovery.ts'
+import { markFromBasis, withShort } from '../eligibility/recovery.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
 import { switchesAfterRestore } from '../planner/limits.ts'
 import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from '../types.ts'
@@ -50,7 +50,9 @@ export function adoptEmptied(registry: Created, best: Best): FoundedRegistry {
     earlier === null && !best.emptied.includes(node) && registry.restore?.shown.get(node)?.memory?.hasWitnesses === true
   const token = earlier?.lastClean.token ?? tokenIn(best.grant)
   const syncSet = best.syncSet.filter(isBelieved)
-  const short = best.syncSet.filter((node) => syncSet.length > 0 && !isBelieved(node))
+  const short = [...new Set([...best.syncSet, ...best.emptied])].filter(
+    (node) => syncSet.length > 0 && !isBelieved(node),
+  )
   return { ...adopt(registry, best), recovery: { lastClean: { token, syncSet, short } } }
 }
 
@@ -103,10 +105,14 @@ function withoutEnded(registry: FoundedRegistry, view: KeptView, wasReplaced: bo
 }
 
 /** RG13: the master's view, so that no other node can bar one. If the master has none, the newest. */
-function viewOf({ restore }: Created, master: NodeId): KeptView | null {
+function viewOf(registry: Created, master: NodeId): KeptView | null {
+  return registry.restore?.shown.get(master)?.memory?.view ?? viewsOf(registry)[0] ?? null
+}
+
+/** Newest first. */
+function viewsOf({ restore }: Created): readonly KeptView[] {
   const views = [...(restore?.shown.values() ?? [])].flatMap(({ memory }) => memory?.view ?? [])
-  const [newest = null] = views.sort((a, b) => b.generation - a.generation || b.version - a.version)
-  return restore?.shown.get(master)?.memory?.view ?? newest
+  return views.sort((a, b) => b.generation - a.generation || b.version - a.version)
 }
 
 /** RG13: adds bars, orders and the pause. Nothing is lifted, because the registry may know more than the view. */
@@ -142,9 +148,21 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   if (isRecorded) return registry.recovery
   if (!grant.recovering) return null
   if (view && sameToken(view, grant)) return view.lastClean && { lastClean: view.lastClean }
+  // An earlier restore has ended without this grant, so the sync set of that restore has all votes.
+  if (own && own.generation > grant.generation && own.epoch + 1 === grant.epoch)
+    return { lastClean: { token: { generation: grant.generation, epoch: own.epoch }, syncSet: own.syncSet } }
   // A master that has stored only the view of its claim has not ended this recovery.
   const mark = markFromBasis(own, grant)
   if (mark === null) return { lastClean: { token: tokenIn(grant), syncSet: [] } }
+  // Another node may have seen which of these logs seemed short. It cannot name other logs.
+  const seen = viewsOf(registry).find((one) => sameToken(one, grant) && one.lastClean)?.lastClean
+  if (seen)
+    return {
+      lastClean: withShort(
+        mark,
+        mark.syncSet.filter((node) => !seen.syncSet.includes(node)),
+      ),
+    }
   // Any of these logs may have seemed short to the earlier registry, so none ends the recovery alone.
   const isOneLog = mark.syncSet.length + (mark.short?.length ?? 0) === 1
   return { lastClean: isOneLog ? { token: mark.token, syncSet: [] } : { ...mark, needsAll: true } }

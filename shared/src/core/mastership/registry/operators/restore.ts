@@ -130,14 +130,14 @@ export function endOf(registry: Created) {
     const frozen: Created = { ...registry, version, frozen: why, restoresItself: true, restore: null }
     return { event: 'frozen', registry: frozen, about: { why } } as const
   }
+  if (isByItself && best?.emptied.length) {
+    const why = `all nodes have answered, but the cluster recovers: ${named(best.emptied)} may have lost a later grant with a disk`
+    return { event: 'restored', registry: adoptEmptied(registry, best), about: { why } } as const
+  }
   if (best?.doubt === null) {
     const who = best.grant.node
     const why = `all nodes of the sync set of ${who} have shown their grants, and none is newer. Repeat any eviction or pause that ${who} has not seen`
     return { event: 'restored', registry: adopt(registry, best), about: { who, why } } as const
-  }
-  if (isByItself && best?.emptied.length) {
-    const why = `all nodes have answered, but the cluster recovers: ${named(best.emptied)} may have lost a later grant with a disk`
-    return { event: 'restored', registry: adoptEmptied(registry, best), about: { why } } as const
   }
   if (restore.only === undefined) return null
   const why = 'all nodes that are not fenced have shown their statements'
