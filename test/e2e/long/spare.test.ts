@@ -1,6 +1,6 @@
 /** Two control planes behind a real HAProxy, with the settings of the manual. */
 import { spawn } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
@@ -31,10 +31,10 @@ function start(program: string, ...args: string[]) {
 }
 
 async function read(url: string): Promise<unknown> {
-  return (await fetch(url, { headers: { connection: 'close' }, signal: AbortSignal.timeout(1_000) })).json()
+  return (await fetch(url, { headers: { connection: 'close' }, signal: AbortSignal.timeout(3_000) })).json()
 }
 
-test('[RG13] the address moves to a spare while the first control plane hangs, stays there at its return, moves back, and again', async () => {
+test('[RG13] the address moves to a spare while the first control plane hangs, stays there at its return and at a reload, moves back, and again', async () => {
   const network = await E2eNetwork.start({ clusters: [2, 2, 1, 1], preset: 'lan' })
   onTestFinished(() => network.stop())
   const { files, authorityUrl } = network
@@ -52,17 +52,18 @@ test('[RG13] the address moves to a spare while the first control plane hangs, s
     .replace(/(?<=bind )\S+/, new URL(authorityUrl).host)
     .replace(/(?<=server first )\S+/, first.address)
     .replace(/(?<=server spare )\S+/, spare.address)
+    .replace(/(?<=peer proxy )\S+/, `127.0.0.1:${await freePorts(1)}`)
   writeFileSync(join(files.folder, 'haproxy.cfg'), `${settings}\n`)
-  start('haproxy', '-q', '-db', '-f', join(files.folder, 'haproxy.cfg'))
+  const proxy = start('haproxy', '-W', '-q', '-db', '-f', join(files.folder, 'haproxy.cfg'))
   await expect.poll(async () => (await operate(network, 'c1', 'explain', 'c1')).output, SOON).toMatch(/^Yes/)
   const load = await SteadyLoad.start(network, { perSecond: 10 })
 
+  const masters = () => read(`${authorityUrl}/v1/networks/e2e/masters`)
+  const allAt = (generation: number) => ({ masters: CLUSTERS.map((cluster) => ({ cluster, generation })) })
   async function move(from: typeof first, signal: NodeJS.Signals, generation: number): Promise<void> {
     const since = performance.now()
     from.child.kill(signal)
-    await expect
-      .poll(() => read(`${authorityUrl}/v1/networks/e2e/masters`), SOON)
-      .toMatchObject({ masters: CLUSTERS.map((cluster) => ({ cluster, generation })) })
+    await expect.poll(masters, SOON).toMatchObject(allAt(generation))
     // The checker knows a master only from the blocks that it has signed.
     await load.more(20)
     const { master, epoch } = await rolesIn(network, 'c1')
@@ -87,6 +88,12 @@ test('[RG13] the address moves to a spare while the first control plane hangs, s
   first.child.kill('SIGCONT')
   await sleep(RISE_MS)
   expect(await registry()).toMatchObject({ generation: 1, frozen: null })
+  const workers = () => readFileSync(`/proc/${proxy.pid}/task/${proxy.pid}/children`, 'utf8')
+  const before = workers()
+  proxy.kill('SIGUSR2')
+  await expect.poll(workers, SOON).not.toBe(before)
+  // Each request opens a connection, and the old worker takes none after the first few.
+  for (let request = 0; request < 20; request++) expect(await masters()).toMatchObject(allAt(1))
   await move(spare, 'SIGSTOP', 2)
   spare.child.kill('SIGCONT')
   await sleep(RISE_MS)
