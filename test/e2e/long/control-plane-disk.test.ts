@@ -1,16 +1,18 @@
 /** The watch of an own control plane, on a small real file system. */
 import { execFileSync } from 'node:child_process'
-import { appendFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { appendFileSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Log } from '@baton/shared/base/log'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { DiskWatch } from '../../../node-runtime/src/operator/control-plane/disk-watch.ts'
 import { OwnSpace } from '../../../node-runtime/src/operator/control-plane/own-space.ts'
 import { RESERVE_FILE } from '../../../node-runtime/src/platform/files/reserve.ts'
+import { loadKoffi } from '../../../node-runtime/src/platform/program/koffi.ts'
 import { mountDisk } from '../../support/e2e/small-disk.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 
 const BYTES = 16 * 2 ** 20
+const NOBODY = 65_534
 const SOON = { timeout: 20_000 }
 
 async function watched() {
@@ -32,6 +34,23 @@ test('[RG14] a journal gets space of its own without any other program, and keep
   const hasSpace = await new OwnSpace(folder).keep(BYTES, BYTES).finally(() => vi.unstubAllEnvs())
   const { size, blocks } = statSync(join(folder, 'a.sqlite-wal'))
   expect([hasSpace, size, blocks * 512]).toEqual([true, 1, BYTES / 16])
+})
+
+test('[RG14] the watch keeps its reserve on a volume whose lost+found only root can read', async () => {
+  const folder = temporaryFolder()
+  onTestFinished(mountDisk(folder, BYTES))
+  mkdirSync(join(folder, 'lost+found'), { mode: 0o700 })
+  chownSync(folder, NOBODY, NOBODY)
+  // The checkout may be closed to that user.
+  loadKoffi()
+  process.seteuid!(NOBODY)
+  const watch = new DiskWatch(folder, { warn() {} } as unknown as Log)
+  try {
+    await expect.poll(() => statSync(join(folder, RESERVE_FILE)).size, SOON).toBe(BYTES / 4)
+  } finally {
+    watch.stop()
+    process.seteuid!(0)
+  }
 })
 
 test('[RG14] on a full disk, a control plane without space of its own can store until its reserve is gone', async () => {
