@@ -1,4 +1,5 @@
 import type { Height, Instant, LogIndex, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import { forgetAfter } from '@baton/shared/core/node/log/interpret'
 import { logFetched } from '@baton/shared/core/node/log/promotion'
@@ -179,4 +180,25 @@ test('[GU1 GU5] blocks that a new master has fetched but not executed are writte
   expect(kinds[0]).toBe('barrier')
   expect(kinds.filter((kind) => kind === 'decided')).toHaveLength(blocks.length)
   expect(kinds.filter((kind) => kind === 'body')).toHaveLength(blocks.length)
+})
+
+test('[GU5 FL2] after a power cut, a member that is far behind asks for each range of blocks once, and does not pause', () => {
+  const world = settledWorld({ clusters: 4, nodes: 2 })
+  const [behind, ahead] = [world.nodesOf('c1'), world.host('c2-n1')]
+  for (const { node } of behind) world.kill(node)
+  while (ahead.disk.tip < 3 * LIMITS.blockRange) {
+    const { id } = world.submit(ahead.node, 'missed')
+    expect(world.run(10_000, () => world.acknowledged.has(id))).toBe(true)
+  }
+  const { tip } = ahead.disk
+  for (const node of world.hosts.keys()) world.kill(node)
+  for (const node of world.hosts.keys()) world.start(node)
+  expect(world.run(10_000, () => behind.some(({ disk }) => disk.tip > LIMITS.blockRange))).toBe(true)
+  expect(world.run(500, () => behind.some(({ disk }) => disk.tip >= tip))).toBe(true)
+  const signed = world.submit('c1-n1', 'back')
+  expect(world.run(10_000, () => world.acknowledged.has(signed.id))).toBe(true)
+  for (const { events } of behind) {
+    const ranges = events.flatMap(({ event }) => (event.kind === 'catching-up' && event.from < tip ? event.from : []))
+    expect(ranges).toEqual([...new Set(ranges)])
+  }
 })
