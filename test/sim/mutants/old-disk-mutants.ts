@@ -244,6 +244,14 @@ const END: readonly Mutant[] = [
     under('goodLogFirst', 3, { network: [3, 3], safetyMs: 24_000, loadEveryMs: 60 }),
   ),
   mutant(
+    'cut-not-marked',
+    'a log is cut for a recovering master without a mark',
+    'node/log/run-guard.ts',
+    'crossing !== null && taken.write.length > 0',
+    'false',
+    under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
+  ),
+  mutant(
     'crossed-log-counts',
     'a log that was cut for a recovering master still ends a recovery',
     'node/recovery/binding-acts.ts',

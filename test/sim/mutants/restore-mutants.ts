@@ -210,6 +210,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     '{ ...mark, needsAll: true }',
     'mark',
   ]),
+  defect(
+    'seen-short-log-believed',
+    'a restore ignores which logs a follower knows to be short',
+    sceneSpec('seenShortLog'),
+    off(ADOPT, '!seen.syncSet.includes(node)'),
+  ),
   defect('basis-not-stored', 'a node that recovers does not store the view of its claim', sceneSpec('unheardMark'), [
     MEMORY,
     'mayRecover || ',

@@ -170,29 +170,12 @@ export const SCENES = {
   forgottenShortLog: {
     title: '[RG13, RC3] a log that seemed short allows no fallback, although the registry that knew it is lost',
     network: [1, 2],
-    play(play) {
-      const { master, standby, world, deciding } = play
-      const copy = standby.disk.copy()
-      play.demandVote('the log grows')
-      play.run(3_000)
-      play.kill()
-      play.run(150)
-      standby.putBack(copy)
-      play.start([standby])
-      world.run(60_000, () => play.master === standby)
-      play.demand('the log seems short', () => `${play.registry.recovery?.lastClean.short}` === standby.node, 0)
-      const to = deciding.another(null)
-      play.point(to)
-      play.stopAllBut(to)
-      standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
-      play.run(100)
-      play.start()
-      world.run(10_000, () => play.deciding === to)
-      play.kill([master])
-      forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
-      play.start()
-      play.demand('RC3 all logs end the recovery', () => play.isWhole())
-    },
+    play: (play) => loseShortMark(play, false),
+  },
+  seenShortLog: {
+    title: '[RG13, RC3] a log that seemed short allows no fallback, although only a follower has seen that',
+    network: [1, 2],
+    play: (play) => loseShortMark(play, true),
   },
   unheardMark: {
     title: '[RG13, RC3] a recovery ends by all logs, although no node has seen its mark before the registry was lost',
@@ -391,6 +374,31 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
       forbid(play, `GU8 no node copies a state ${when}`, 25_000, () => repaired.length > 0)
     },
   }
+}
+
+function loseShortMark(play: Play, isSeen: boolean): void {
+  const { master, standby, world, deciding } = play
+  const copy = standby.disk.copy()
+  play.demandVote('the log grows')
+  play.run(3_000)
+  play.kill()
+  play.run(150)
+  standby.putBack(copy)
+  play.start([standby])
+  world.run(60_000, () => play.master === standby)
+  play.demand('the log seems short', () => `${play.registry.recovery?.lastClean.short}` === standby.node, 0)
+  const to = deciding.another(null)
+  play.point(to)
+  play.stopAllBut(to)
+  standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
+  play.run(100)
+  play.start()
+  if (isSeen) master.feed({ kind: 'view', view: deciding.view()! })
+  world.run(10_000, () => play.deciding === to)
+  play.kill([master])
+  forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
+  play.start()
+  play.demand('RC3 all logs end the recovery', () => play.isWhole())
 }
 
 function demandOperator(play: Play, standby: Host): void {
