@@ -293,7 +293,7 @@ export const SCENES = {
     play(play) {
       const { standby, world } = play
       load(play, 8_000)
-      world.wire!.narrow.set(standby, 0.3)
+      world.wire!.narrow.set(standby, 0.2)
       play.demand('SP4 a late standby is replaced', () => !isStandby(play, standby))
       forbid(play, 'SP4 a late standby does not blame its master', 5_000, () => isBlamed(play))
     },
