@@ -252,6 +252,14 @@ const END: readonly Mutant[] = [
     under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
   ),
   mutant(
+    'own-acts-replaced',
+    'the log of an old disk replaces later acts that the recovering master has',
+    'node/log/receive-log-transfer.ts',
+    '? own : []',
+    '? [] : []',
+    under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
+  ),
+  mutant(
     'crossed-log-counts',
     'a log that was cut for a recovering master still ends a recovery',
     'node/recovery/binding-acts.ts',

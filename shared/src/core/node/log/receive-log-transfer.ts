@@ -9,6 +9,7 @@ import type { LogTransfer } from '../../../formats/peer-messages.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
 import { decodeBlock } from '../../chain/codec/block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
+import { positionAt } from '../../mastership/guard/log.ts'
 import { markFromBasis } from '../../mastership/registry/eligibility/recovery.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
@@ -124,10 +125,21 @@ function isOfUse(step: CurrentStep, content: EntryContent): boolean {
  * lacks, nothing tells which was released, and the new log counts as missing.
  */
 function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): void {
-  const binding = logsRead(step.state, clean).length === 0 ? [] : bindingContents(step.state)
+  const binding =
+    logsRead(step.state, clean).length === 0 ? ownBeyond(step, offered, clean) : bindingContents(step.state)
   if (covers(step.state, offered, binding)) takeOver(step, from, offered)
   else if (covers(step.state, binding, offered)) takeOver(step, from, [...withoutActs(offered), ...binding])
   else releaseSender(step, from)
+}
+
+/** This master's own acts of the last clean epoch, if they continue the first log. That log may be from an old disk, and end the recovery by a fallback. */
+function ownBeyond(step: CurrentStep, offered: readonly EntryContent[], clean: LastClean): readonly EntryContent[] {
+  const { state, context } = step
+  const last = bindingActs(state).at(-1)
+  const position = last && positionAt(state.guard, context.log, last.index)
+  if (!position || !sameToken(position.token, clean.token)) return []
+  const own = bindingContents(state)
+  return covers(state, own, offered) && contradiction(step, own) === null ? own : []
 }
 
 function bindingContents(state: NodeState): readonly EntryContent[] {
