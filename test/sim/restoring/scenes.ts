@@ -57,6 +57,62 @@ export const SCENES = {
       demandOperator(play, standby)
     },
   },
+  unlinkedWitness: {
+    title: '[RG13, RC1] a member contradicts no vote of an emptied node that only an unlinked member has seen',
+    network: [4, 2],
+    play(play) {
+      const { master, standby, world, deciding, stage } = play
+      const hidden = [standby, ...world.nodesOf('c4')]
+      const others = stage.hosts.filter((host) => !hidden.includes(host))
+      HISTORIES.removal(play)
+      play.start()
+      world.run(10_000, () => isStandby(play, standby))
+      play.kill([master])
+      for (const one of hidden)
+        for (const other of others) if (one.cluster !== other.cluster) world.cut(one.node, other.node)
+      // The directory is lost with the registry, so it must not learn of the next grant.
+      deciding.isPublishing = false
+      for (const { node } of world.nodesOf('c4')) world.cutEdge(node)
+      play.demand('a failover works', () => play.master === standby)
+      world.submit(standby.node, 'hidden')
+      play.run(3_000)
+      const to = deciding.another(null)
+      play.stopAllBut(to)
+      empty(play, standby)
+      for (const { node } of world.nodesOf('c4')) world.cut(standby.node, node)
+      play.point(to)
+      play.start()
+      play.demand('RG13 the registry is restored', () => play.deciding === to)
+      play.run(8_000)
+      for (const one of hidden) for (const other of stage.hosts) if (one !== other) world.mend(one.node, other.node)
+      play.demand('RG13 the cluster is whole again', () => play.isWhole())
+    },
+  },
+  emptiedOutsider: {
+    title: '[RG13] an emptied node outside the sync set starts no recovery if every quorum has all members',
+    network: [2, 3],
+    play(play) {
+      const { master, standby, hosts } = play
+      const to = play.deciding.another(null)
+      play.stopAllBut(to)
+      empty(play, hosts.find((host) => host !== master && host !== standby)!)
+      play.point(to)
+      play.start()
+      play.demand('RG13 the cluster is whole again', () => play.deciding === to && play.isWhole(), 10_000)
+    },
+  },
+  expiredTokens: {
+    title: '[RG13] an empty registry admits the nodes whose join tokens have expired',
+    network: [1, 3],
+    play(play) {
+      const to = play.deciding.another(null)
+      for (const host of play.hosts) host.hasExpiredToken = host !== play.standby
+      play.stopAllBut(to)
+      play.point(to)
+      play.demand('RG13 the registry is restored', () => play.deciding === to && play.isWhole())
+      HISTORIES.failover(play)
+    },
+  },
   lostWitness: {
     title: '[RG13, RC3] a restore beside an emptied standby needs no operator when a link drops at the promise',
     network: [2, 2],
@@ -114,29 +170,12 @@ export const SCENES = {
   forgottenShortLog: {
     title: '[RG13, RC3] a log that seemed short allows no fallback, although the registry that knew it is lost',
     network: [1, 2],
-    play(play) {
-      const { master, standby, world, deciding } = play
-      const copy = standby.disk.copy()
-      play.demandVote('the log grows')
-      play.run(3_000)
-      play.kill()
-      play.run(150)
-      standby.putBack(copy)
-      play.start([standby])
-      world.run(60_000, () => play.master === standby)
-      play.demand('the log seems short', () => `${play.registry.recovery?.lastClean.short}` === standby.node, 0)
-      const to = deciding.another(null)
-      play.point(to)
-      play.stopAllBut(to)
-      standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
-      play.run(100)
-      play.start()
-      world.run(10_000, () => play.deciding === to)
-      play.kill([master])
-      forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
-      play.start()
-      play.demand('RC3 all logs end the recovery', () => play.isWhole())
-    },
+    play: (play) => loseShortMark(play, false),
+  },
+  seenShortLog: {
+    title: '[RG13, RC3] a log that seemed short allows no fallback, although only a follower has seen that',
+    network: [1, 2],
+    play: (play) => loseShortMark(play, true),
   },
   unheardMark: {
     title: '[RG13, RC3] a recovery ends by all logs, although no node has seen its mark before the registry was lost',
@@ -254,7 +293,7 @@ export const SCENES = {
     play(play) {
       const { standby, world } = play
       load(play, 8_000)
-      world.wire!.narrow.set(standby, 0.3)
+      world.wire!.narrow.set(standby, 0.2)
       play.demand('SP4 a late standby is replaced', () => !isStandby(play, standby))
       forbid(play, 'SP4 a late standby does not blame its master', 5_000, () => isBlamed(play))
     },
@@ -335,6 +374,31 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
       forbid(play, `GU8 no node copies a state ${when}`, 25_000, () => repaired.length > 0)
     },
   }
+}
+
+function loseShortMark(play: Play, isSeen: boolean): void {
+  const { master, standby, world, deciding } = play
+  const copy = standby.disk.copy()
+  play.demandVote('the log grows')
+  play.run(3_000)
+  play.kill()
+  play.run(150)
+  standby.putBack(copy)
+  play.start([standby])
+  world.run(60_000, () => play.master === standby)
+  play.demand('the log seems short', () => `${play.registry.recovery?.lastClean.short}` === standby.node, 0)
+  const to = deciding.another(null)
+  play.point(to)
+  play.stopAllBut(to)
+  standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
+  play.run(100)
+  play.start()
+  if (isSeen) master.feed({ kind: 'view', view: deciding.view()! })
+  world.run(10_000, () => play.deciding === to)
+  play.kill([master])
+  forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
+  play.start()
+  play.demand('RC3 all logs end the recovery', () => play.isWhole())
 }
 
 function demandOperator(play: Play, standby: Host): void {
