@@ -24,11 +24,12 @@ function gossiping(proposer: NodeId | null = SECOND) {
   const frames: string[] = []
   const sent: { to: NodeId; transactions: readonly Uint8Array[] }[] = []
   const mempool = new Mempool()
-  const next = { proposer, blockMs: 0 }
+  const next = { proposer, blockMs: 0, hasTurns: true }
   const full = new Set<NodeId>()
   const gossip = new Gossip({
     masters: () => [SECOND, THIRD],
     proposer: () => next.proposer,
+    hasTurns: () => next.hasTurns,
     mempool,
     blockBytes: () => BLOCK_BYTES,
     blockMs: () => next.blockMs,
@@ -192,6 +193,23 @@ describe('under load', () => {
     expect([sentTo(THIRD), sentTo(SECOND)]).toEqual([[small.bytes], [small.bytes]])
     execute([small], SECOND)
     expect(sentTo(SECOND)).toContain(burst[0]!.bytes)
+  })
+
+  test('[FL6 MB21] a master without turns of its own keeps no burst back', () => {
+    const { submit, execute, sentTo, next } = loaded(0)
+    next.hasTurns = false
+    const [first] = [submit(BLOCK_BYTES / 2), submit(BLOCK_BYTES / 2), submit(100, 'another key')]
+    execute([], THIRD)
+    expect(sentTo(THIRD)).toContain(first.bytes)
+  })
+
+  test('[FL6] a burst does not wait for a small transaction that has left the mempool without a block', () => {
+    const { submit, sentTo, mempool } = loaded(0)
+    const [small, first] = [submit(100, 'another key'), submit(BLOCK_BYTES / 2), submit(BLOCK_BYTES / 2)]
+    vi.advanceTimersByTime(2 * BLOCK_MS)
+    mempool.remove([small.id])
+    vi.advanceTimersByTime(LIMITS.spreadAfterMs)
+    expect(sentTo(THIRD)).toContain(first.bytes)
   })
 
   test('[FL6] all masters get such a burst after a rotation without a block of its cluster', () => {

@@ -20,6 +20,8 @@ const NO_KEYS: ReadonlySet<PublicKey> = new Set()
 export interface GossipPorts extends FramePorts {
   /** See `nextProposer`. */
   readonly proposer: () => NodeId | null
+  /** False for an observer, and during a recovery. */
+  readonly hasTurns: () => boolean
   readonly mempool: Pick<Mempool, 'get' | 'isProposed' | 'workOf' | 'inTurn'>
   /** FL4: the size of a full block. */
   readonly blockBytes: () => number
@@ -103,6 +105,8 @@ export class Gossip {
     if (fresh.length > 0) this.#flushedAt = now
     const burst = this.#burstKeys(this.#turn)
     this.#sendToProposer(this.#turn, isNewTurn ? this.#inTurn(this.#turn) : fresh, burst)
+    // The small transaction may leave the mempool without a block.
+    if (burst.size > 0) this.#flushIn(LIMITS.spreadAfterMs)
     this.#spreadOverdue(this.#turn, now, burst)
   }
 
@@ -180,10 +184,13 @@ export class Gossip {
    * cluster, as long as a small transaction makes the other proposers take theirs.
    */
   #burstKeys({ blockBytes }: Turn): ReadonlySet<PublicKey> {
-    if (this.#large.size < 2) return NO_KEYS
-    const bulky = [...this.#large].filter(({ signed }) => signed.bytes.length * WINDOWS_PER_BLOCK > blockBytes)
+    const { mempool, hasTurns } = this.#ports
+    const narrowBytes = blockBytes / WINDOWS_PER_BLOCK
+    if (this.#large.size < 2 || narrowBytes >= LIMITS.transactionBytes || !hasTurns()) return NO_KEYS
+    const bulky = [...this.#large].filter(({ signed }) => signed.bytes.length > narrowBytes)
     const keys = new Set(bulky.map(keyOf))
-    return bulky.length > 1 && this.#own.values().some((own) => !keys.has(keyOf(own))) ? keys : NO_KEYS
+    const startsOthers = (own: Own) => !keys.has(keyOf(own)) && mempool.get(own.signed.id) !== undefined
+    return bulky.length > 1 && [...this.#own.values()].some(startsOthers) ? keys : NO_KEYS
   }
 
   /** What the proposer has from earlier turns takes room too. */

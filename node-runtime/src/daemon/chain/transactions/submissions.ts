@@ -334,6 +334,7 @@ export class Submissions {
   mastershipChanged(): void {
     if (!isLeading(this.#ports.state())) {
       this.#held = 0
+      this.#entered.length = 0
       this.#waiting.takeHeld(Number.POSITIVE_INFINITY as Height)
     }
     for (const waiting of this.#waiting.all()) this.#unanswered(waiting)

@@ -7,6 +7,7 @@ import { certifiedParts } from '@baton/shared/core/chain/proofs/queries'
 import { votingMasters } from '@baton/shared/core/node/peers/masters'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import { underLoadMs } from '@baton/shared/core/node/under-load'
+import { isVoter } from '@baton/shared/core/node/voters'
 import type { TransactionService } from '../../../api/node-service.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
@@ -49,6 +50,7 @@ export function acceptTransactions(node: Node, disk: Pick<DiskRoomWatch, 'refusa
   const gossip = new Gossip({
     masters: () => votingMasters(state()).map((master) => master.node),
     proposer: () => nextProposer(state()),
+    hasTurns: () => isVoter(state()) && state().recovery === null,
     mempool,
     send,
     blockBytes: () => proposedBytes(state(), (to) => node.links().width(to)),

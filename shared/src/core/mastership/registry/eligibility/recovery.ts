@@ -57,13 +57,9 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   const short = clean.syncSet.filter((node) => {
     return node === claim.node ? !hasWholeLog(registry, hearing, claim) : logIsShort(hearing, node)
   })
-  return { lastClean: withShort(clean, short) }
-}
-
-export function withShort(clean: LastClean, short: readonly NodeId[]): LastClean {
-  if (short.length === 0) return clean
+  if (short.length === 0) return registry.recovery ?? { lastClean: clean }
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
-  return { ...clean, syncSet, short: [...(clean.short ?? []), ...short] }
+  return { lastClean: { ...clean, syncSet, short: [...(clean.short ?? []), ...short] } }
 }
 
 /** RG13: the mark of a recovering grant, from the view on which its claim was based; null for any other view. It does not say which logs seemed short. */
