@@ -211,11 +211,16 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'mark',
   ]),
   defect(
-    'seen-short-log-believed',
-    'a restore ignores which logs a follower knows to be short',
-    sceneSpec('seenShortLog'),
-    off(ADOPT, '!seen.syncSet.includes(node)'),
+    'follower-vouches-for-logs',
+    "a follower's view allows a fallback",
+    sceneSpec('deniedShortLog'),
+    off(ADOPT, 'mark.syncSet.length + (mark.short?.length ?? 0) > 1'),
   ),
+  defect('late-grant-falls-back', 'a grant between two restores allows a fallback', sceneSpec('lateShortLog'), [
+    ADOPT,
+    '{ ...mark, needsAll: true }',
+    'mark',
+  ]),
   defect('basis-not-stored', 'a node that recovers does not store the view of its claim', sceneSpec('unheardMark'), [
     MEMORY,
     'mayRecover || ',

@@ -170,12 +170,17 @@ export const SCENES = {
   forgottenShortLog: {
     title: '[RG13, RC3] a log that seemed short allows no fallback, although the registry that knew it is lost',
     network: [1, 2],
-    play: (play) => loseShortMark(play, false),
+    play: (play) => loseShortMark(play, 'unseen'),
   },
-  seenShortLog: {
-    title: '[RG13, RC3] a log that seemed short allows no fallback, although only a follower has seen that',
+  deniedShortLog: {
+    title: '[RG13, RC3] a log that seemed short allows no fallback, although a follower calls it complete',
     network: [1, 2],
-    play: (play) => loseShortMark(play, true),
+    play: (play) => loseShortMark(play, 'denied'),
+  },
+  lateShortLog: {
+    title: '[RG13, RC3] a log that seemed short allows no fallback, although its grant arrives between two restores',
+    network: [1, 2],
+    play: (play) => loseShortMark(play, 'late'),
   },
   unheardMark: {
     title: '[RG13, RC3] a recovery ends by all logs, although no node has seen its mark before the registry was lost',
@@ -376,7 +381,7 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
   }
 }
 
-function loseShortMark(play: Play, isSeen: boolean): void {
+function loseShortMark(play: Play, mark: 'unseen' | 'denied' | 'late'): void {
   const { master, standby, world, deciding } = play
   const copy = standby.disk.copy()
   play.demandVote('the log grows')
@@ -385,17 +390,33 @@ function loseShortMark(play: Play, isSeen: boolean): void {
   play.run(150)
   standby.putBack(copy)
   play.start([standby])
+  if (mark === 'late') deciding.isPublishing = false
   world.run(60_000, () => play.master === standby)
   play.demand('the log seems short', () => `${play.registry.recovery?.lastClean.short}` === standby.node, 0)
-  const to = deciding.another(null)
-  play.point(to)
-  play.stopAllBut(to)
-  standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
+  const view = deciding.view()!
+  const tellGrant = () => standby.feed({ kind: 'granted', from: null, grants: [openCredential(view.credential)!] })
+  let to = deciding
+  const replace = () => {
+    to = to.another(null)
+    play.point(to)
+    play.stopAllBut(to)
+  }
+  replace()
+  if (mark !== 'late') tellGrant()
+  if (mark === 'denied') world.cut(master.node, standby.node)
   play.run(100)
   play.start()
-  if (isSeen) master.feed({ kind: 'view', view: deciding.view()! })
+  const lastClean = { token: view.lastClean!.token, syncSet: [master.node, standby.node] }
+  if (mark === 'denied') master.feed({ kind: 'view', view: { ...view, lastClean } })
   world.run(10_000, () => play.deciding === to)
+  if (mark === 'late') {
+    world.run(3_000, () => standby.state.restart.view?.generation !== view.generation)
+    tellGrant()
+    replace()
+    world.run(10_000, () => play.deciding === to)
+  }
   play.kill([master])
+  world.mend(master.node, standby.node)
   forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
   play.start()
   play.demand('RC3 all logs end the recovery', () => play.isWhole())

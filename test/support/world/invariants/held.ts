@@ -1,6 +1,6 @@
 /** GU1, RG4: a held entry is on the disk of every node that could get the next epoch, and stays there. */
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { type ClusterId, compareTokens, sameToken } from '@baton/shared/base/ids'
+import { type ClusterId, sameToken } from '@baton/shared/base/ids'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import { isIntactEntry } from '@baton/shared/formats/log/entry-codec'
 import type { HeldClaim, Host } from '../host.ts'
@@ -47,7 +47,8 @@ export class Held {
     const { registry } = this.#scene.authorities.get(cluster)!.state
     if (registry.status !== 'founded' || isFrozen(registry)) return
     // RG13: a restore has missed the grant of this entry, and allows only a recovering grant next.
-    if (registry.recovery !== null && compareTokens(claim.token, registry.lastGrant) > 0) return
+    const { grants } = this.#scene.authorities.get(cluster)!
+    if (registry.recovery !== null && grants.some((one) => one.isOverruled && sameToken(one, claim.token))) return
     for (const node of registry.syncSet) {
       const host = this.#scene.hosts.get(node)!
       if (host.hasDurably(claim.index, claim.hash)) host.recovered()

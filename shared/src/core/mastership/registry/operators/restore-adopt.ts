@@ -3,10 +3,10 @@ import { assert } from '../../../../base/assert.ts'
 import { type Epoch, type NodeId, sameToken, type Token, type Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import type { KeptView } from '../../../../formats/registry-memory.ts'
-import type { OrderView } from '../../../../formats/registry-view.ts'
+import type { LastClean, OrderView } from '../../../../formats/registry-view.ts'
 import type { Grant } from '../../../../formats/statements/types.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
-import { markFromBasis, withShort } from '../eligibility/recovery.ts'
+import { markFromBasis } from '../eligibility/recovery.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
 import { switchesAfterRestore } from '../planner/limits.ts'
 import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from '../types.ts'
@@ -148,24 +148,21 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   if (isRecorded) return registry.recovery
   if (!grant.recovering) return null
   if (view && sameToken(view, grant)) return view.lastClean && { lastClean: view.lastClean }
-  // An earlier restore has ended without this grant, so the sync set of that restore has all votes.
-  if (own && own.generation > grant.generation && own.epoch + 1 === grant.epoch)
-    return { lastClean: { token: { generation: grant.generation, epoch: own.epoch }, syncSet: own.syncSet } }
-  // A master that has stored only the view of its claim has not ended this recovery.
-  const mark = markFromBasis(own, grant)
+  // A master that has stored only the view of its claim, or of a restore without its grant, has not ended this recovery.
+  const mark = markFromRestore(own, grant) ?? markFromBasis(own, grant)
   if (mark === null) return { lastClean: { token: tokenIn(grant), syncSet: [] } }
-  // Another node may have seen which of these logs seemed short. It cannot name other logs.
-  const seen = viewsOf(registry).find((one) => sameToken(one, grant) && one.lastClean)?.lastClean
-  if (seen)
-    return {
-      lastClean: withShort(
-        mark,
-        mark.syncSet.filter((node) => !seen.syncSet.includes(node)),
-      ),
-    }
   // Any of these logs may have seemed short to the earlier registry, so none ends the recovery alone.
-  const isOneLog = mark.syncSet.length + (mark.short?.length ?? 0) === 1
-  return { lastClean: isOneLog ? { token: mark.token, syncSet: [] } : { ...mark, needsAll: true } }
+  if (mark.syncSet.length + (mark.short?.length ?? 0) > 1) return { lastClean: { ...mark, needsAll: true } }
+  // No other log could correct the only one. Views are not signed, so all that have the mark must call it complete.
+  const seen = viewsOf(registry).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
+  const isComplete = (node: NodeId) => seen.length > 0 && seen.every(({ syncSet }) => syncSet.includes(node))
+  return { lastClean: { token: mark.token, syncSet: mark.syncSet.filter(isComplete) } }
+}
+
+/** If an earlier restore has ended without this grant, the sync set of that restore has all votes. */
+function markFromRestore(view: KeptView | null | undefined, { generation, epoch }: KnownGrant): LastClean | null {
+  if (!view || view.generation <= generation || view.epoch + 1 !== epoch) return null
+  return { token: { generation, epoch: view.epoch }, syncSet: view.syncSet }
 }
 
 function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {
