@@ -416,8 +416,10 @@ function loseShortMark(play: Play, mark: 'unseen' | 'denied' | 'late'): void {
     world.run(10_000, () => play.deciding === to)
   }
   play.kill([master])
+  // After each event: the contradiction that follows a fallback would end the run as excused.
+  const hasEnded = world.run(40_000, () => play.registry.recovery === null)
+  play.demand('RC3 a short log allows no fallback', () => !hasEnded, 0)
   world.mend(master.node, standby.node)
-  forbid(play, 'RC3 a short log allows no fallback', 40_000, () => play.registry.recovery === null)
   play.start()
   play.demand('RC3 all logs end the recovery', () => play.isWhole())
 }
