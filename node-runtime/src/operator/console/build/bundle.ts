@@ -33,7 +33,7 @@ const smallZod: Plugin = {
       contents: readFileSync(path, 'utf8')
         .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
         .replace(
-          /^ {4}(?:async )?(?:and|merge|safeExtend|prefault|exactOptional|multipleOf|step|(?:low|upp)ercase|slugify|safeParseAsync|safe(?:En|De)code\w*|validate\w*)\([\w, ]*\) \{\n.*\n {4}\},\n/gm,
+          /^ {4}(?:async )?(?:and|merge|readonly|nonoptional|required|keyof|exactPartial|safeExtend|prefault|exactOptional|multipleOf|step|(?:low|upp)ercase|slugify|safeParseAsync|safe(?:En|De)code\w*|validate\w*)\([\w., ]*\) \{\n.*\n {4}\},\n/gm,
           '',
         )
         .replace(/^ {4}(?:(?:en|de)code\w*|parseAsync): .*\{\n.*\n {4}\},\n/gm, '')
