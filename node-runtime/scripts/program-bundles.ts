@@ -160,7 +160,8 @@ async function writeBundles(folder: string, bundles: Bundles, options: BuildOpti
   })
   // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  for (const { path, text } of outputFiles) {
+  for (const { path, contents } of outputFiles) if (path.endsWith('.map')) writeFileSync(path, contents)
+  for (const { path, text } of outputFiles.filter(({ path }) => path.endsWith('.js'))) {
     const code = withPlainBuiltins(basename(path) === 'run.js' ? withTakeoverCode(text) : text)
     writeFileSync(path, code.replace(/[\u0080-\uffff]/g, escaped), { mode: code.startsWith('#!') ? 0o777 : 0o666 })
   }

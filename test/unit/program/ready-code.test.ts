@@ -41,7 +41,7 @@ function compiledLate(preparation: string): readonly string[] {
 
 test('the code of a takeover is compiled without being run, and no code is discarded while a standby waits', () => {
   expect(compiledLate('')).toEqual(['usedOnce', 'takeOver'])
-  expect(compiledLate('await keepCodeReady([takeOver])')).toEqual([])
+  expect(compiledLate('await keepCodeReady(10, [takeOver])')).toEqual([])
 }, 60_000)
 
 test('the list has the plain functions of the named folders, which exist', () => {

@@ -30,7 +30,11 @@ export function run({ config: file, wait = false, stopWait = 0 }: Options['run']
         process.off('unhandledRejection', logRejectionOfModule).on('unhandledRejection', logRejectionOfModule)
         return startNode(config, fitsMembers, log)
       },
-      serve: (node, stopped, log) => serve(node, stopped, log, stopWait),
+      serve(node, stopped, log) {
+        limitHeapGrowth()
+        void keepCodeReady(Math.min(...config.genesis.clusters.map(({ policy }) => policy.heartbeatMs)))
+        return serve(node, stopped, log, stopWait)
+      },
     }
   })
 }
@@ -51,8 +55,6 @@ function provisionalConfig(file: string, error: Error): NodeConfig {
 
 /** A node that ends by itself has set `process.exitCode`. */
 async function serve(node: RunningNode, stopped: AbortSignal, log: Log, stopWaitMs: number): Promise<void> {
-  limitHeapGrowth()
-  void keepCodeReady()
   await Promise.race([aborted(stopped), node.ended])
   if (!stopped.aborted) return
   if (stopWaitMs > 0 && node.revoked() === null) await Promise.race([node.awaitTurn(stopWaitMs), node.ended])

@@ -9,15 +9,18 @@ import { setFlagsFromString } from 'node:v8'
 declare const TAKEOVER_CODE: readonly (new () => unknown)[] | undefined
 
 /** About two milliseconds of work, so that no heartbeat is late. */
-const SLICE = { functions: 25, pauseMs: 10 }
+const SLICE_FUNCTIONS = 25
 
-/** Call it when all threads have started: see `limitHeapGrowth`. */
-export async function keepCodeReady(code = typeof TAKEOVER_CODE === 'undefined' ? [] : TAKEOVER_CODE): Promise<void> {
+/** Compiles one slice for each heartbeat, so a slower preset leaves more time to the start. Call it when all threads have started: see `limitHeapGrowth`. */
+export async function keepCodeReady(
+  heartbeatMs: number,
+  code = typeof TAKEOVER_CODE === 'undefined' ? [] : TAKEOVER_CODE,
+): Promise<void> {
   // V8 counts the age of code in 16 bits. `--no-flush-bytecode` must not change while a collection runs.
   setFlagsFromString(`--bytecode-old-age=${2 ** 16}`)
-  for (let at = 0; at < code.length; at += SLICE.functions) {
-    await sleep(SLICE.pauseMs, null, { ref: false })
+  for (let at = 0; at < code.length; at += SLICE_FUNCTIONS) {
+    await sleep(heartbeatMs, null, { ref: false })
     // This does not call the function. V8 compiles it to learn how many fields its objects would have.
-    for (const one of code.slice(at, at + SLICE.functions)) Reflect.construct(Object, [], one)
+    for (const one of code.slice(at, at + SLICE_FUNCTIONS)) Reflect.construct(Object, [], one)
   }
 }

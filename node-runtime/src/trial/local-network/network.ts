@@ -268,10 +268,14 @@ export class DemoNetwork {
       .flatMap(({ cluster }) => this.nodes.filter(({ files }) => files.cluster === cluster).slice(2))
     this.#watchdog.start(this.#options.isTemporary ? this.#options.folder : undefined)
     this.#machine.start()
+    // Arbiter nodes found their registry while the others start.
+    const arbiters = this.nodes.filter(({ files }) => this.#options.majorities?.includes(files.cluster))
+    const first = arbiters[0] ?? this.nodes[0]!
     // The first node fills the compile cache for the others, which pays only if they are many.
-    for (const node of this.started.length > 2 ? [this.nodes[0]!] : this.started) node.start()
+    for (const node of this.started.length > 2 ? [first] : this.started) node.start()
     if (ownAuthority) await this.startAuthority()
-    await this.answers(this.nodes[0]!)
+    await this.answers(first)
+    await this.restart(arbiters)
     if (this.#stopped) return
     for (const one of [...this.relays.values(), ...this.started]) one.start()
     await this.#untilWhole('the network to start', START_MS_MAX)
