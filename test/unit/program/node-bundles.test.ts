@@ -83,6 +83,13 @@ test('[PKG10] a command loads no command of another group, and `baton status` ha
   expect(loadedBy('status.js')).not.toMatch(/core\/(ledger|node)\/|baton-client|commands\.ts/)
 })
 
+test('[PKG10] no source imports `{ z }`, which would keep all of zod in the bundles', () => {
+  const all = Object.values({ ...whole.outputs, ...split.outputs }).flatMap(({ inputs }) => Object.entries(inputs))
+  expect(
+    all.filter(([path, { bytesInOutput }]) => path.endsWith('from-json-schema.js') && bytesInOutput > 1_000),
+  ).toEqual([])
+})
+
 function packagesOf(paths: readonly string[]): string[] {
   return [...new Set(paths.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? []))].sort()
 }

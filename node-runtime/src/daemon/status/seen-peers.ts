@@ -1,11 +1,11 @@
 /** DG2: the key and the API address of each peer at its last link. They outlast this process, so `baton status` finds the peers of a dead node. */
 import { readFileSync } from 'node:fs'
+import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as id from '@baton/shared/base/id-schemas'
 import type { NodeId } from '@baton/shared/base/ids'
-import { z } from 'zod'
+import * as z from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
-import { replaceFile } from '../../setup/identity/durable-file.ts'
 import type { AddressBook } from '../membership/address-book.ts'
 import type { Node } from '../node.ts'
 
@@ -30,7 +30,7 @@ export function keepSeenPeers(
 ): SeenPeers {
   const seen = new Map(readSeenPeers(config.dataFolder).map((peer) => [peer.node, peer]))
   let hasNews = false
-  job({ everyMs: STORE_MS }, () => {
+  job({ everyMs: STORE_MS }, async () => {
     for (const { cluster, node, certificate } of links().open()) {
       const [api, known] = [apis.get(node), seen.get(node)]
       if (api === undefined || (known?.api === api && known.key === certificate.key) || !book.peers().has(node))
@@ -42,7 +42,10 @@ export function keepSeenPeers(
     const named = book.peers()
     for (const node of seen.keys()) if (!named.has(node)) seen.delete(node)
     try {
-      replaceFile(join(config.dataFolder, FILE), `${JSON.stringify([...seen.values()])}\n`)
+      // EL11: a slow disk must not hold up heartbeats. The next links replace a file that a power cut has lost.
+      const file = join(config.dataFolder, FILE)
+      await writeFile(`${file}.new`, `${JSON.stringify([...seen.values()])}\n`)
+      await rename(`${file}.new`, file)
       hasNews = false
     } catch {
       // A full disk has its own alert.
