@@ -201,12 +201,14 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
     const apis = new Map(Object.entries({ 'c1-n1': url(0), 'c1-n4': '%:1' }))
     const open = () =>
       [...apis.keys()].map((node) => ({ cluster: 'c1', node, certificate: { key: OWNER_C1.publicKey } }))
+    const runs: Promise<void>[] = []
     const node = testNode({
       config: { dataFolder },
       links: () => ({ open }),
-      job: (_: object, run: () => void) => run(),
+      job: (_: object, run: () => Promise<void>) => runs.push(run()),
     })
     keepSeenPeers(node, { peers: () => apis as never }, apis as never)
+    await Promise.all(runs)
     expect((await runBaton(['status'], { cwd: folder })).stdout).toMatch(/^c1 +c1-n1 +x +master/m)
   })
 
