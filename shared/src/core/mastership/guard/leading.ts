@@ -42,8 +42,7 @@ export function startLeading(
   }
   const followers = returnedTo(state)
   const others = requiredOthers(state.policy, blank).filter((node) => !followers.has(node))
-  const overdueSince = ((context.readUntil ?? context.now) - state.policy.suspectAfter) as Instant
-  const since = (node: NodeId) => (unheard.includes(node) ? overdueSince : context.now)
+  const since = (node: NodeId) => (unheard.includes(node) ? overdueSince(state, context) : context.now)
   const absent = new Map(others.map((node) => [node, since(node)] as const))
   const step = begin({
     ...state,
@@ -253,6 +252,10 @@ function isOverdue({ state, role }: CurrentStep, node: NodeId, { now, readUntil 
   return (unansweredSince(role, node) ?? now) <= readUntil - state.policy.suspectAfter
 }
 
+function overdueSince({ policy }: GuardState, { now, readUntil = now }: GuardContext): Instant {
+  return (readUntil - policy.suspectAfter) as Instant
+}
+
 function unansweredSince({ absent, followers }: LeadingRole, node: NodeId): Instant | null {
   return absent.get(node) ?? silentSince(followers.get(node))
 }
@@ -320,7 +323,9 @@ function streamEntries(
       held: toldHeld(step.role),
     },
   })
-  setFollower(step, to, { ...follower, sent: last.index, waitingSince: follower.waitingSince ?? context.now })
+  const waitingSince =
+    follower.waitingSince ?? (context.isUnheard?.(to) ? overdueSince(step.state, context) : context.now)
+  setFollower(step, to, { ...follower, sent: last.index, waitingSince })
 }
 
 /**

@@ -81,6 +81,8 @@ export type GuardEvent =
 export interface GuardContext extends Moment {
   /** SP1: silent nodes are only noted in this step, not removed from the sync set. */
   readonly keepsSilent?: boolean
+  /** SP1: the node's heartbeats have been missing for so long that an acknowledgement need not be waited for again. */
+  readonly isUnheard?: (node: NodeId) => boolean
   /** EL11: answers that have arrived after this time may be unread, so silence counts only up to it. Default: `now`. */
   readonly readUntil?: Instant
   readonly hash: HashFunction

@@ -5,7 +5,7 @@ import { type LogIndex, type Ms, type NodeId, sameToken, type Token } from '../.
 import { reject } from '../../../base/step.ts'
 import { decodeContent, encodeContent } from '../../../formats/log/content-codec.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
-import { readUntil } from '../../mastership/election/detection.ts'
+import { isUnheard, readUntil } from '../../mastership/election/detection.ts'
 import { isPromisedAway } from '../../mastership/election/known.ts'
 import { guardStep } from '../../mastership/guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../mastership/guard/machine-types.ts'
@@ -25,9 +25,14 @@ import { withholdsAck } from './withheld-ack.ts'
 export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent = false } = {}): void {
   const { now, hash, log } = step.context
   const before = atPace(step.state)
+  const { election } = step.state
+  const readAt = readUntil(election, now)
+  // A standby whose disk syncs misses a heartbeat before and after. On a new link, its first heartbeat is still to come.
+  const unheardMs = before.policy.suspectAfter + 2 * election.config.heartbeatMs
   const taken = guardStep(before, input, {
     now,
-    readUntil: readUntil(step.state.election, now),
+    readUntil: readAt,
+    isUnheard: (node) => election.peers.get(node)?.heartbeat != null && isUnheard(election, node, readAt, unheardMs),
     hash,
     log,
     tip: step.state.chain.tip.height,
