@@ -2,7 +2,7 @@
 import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
-import { clustersOf, syncSetOf } from '../../support/world/settled.ts'
+import { clustersOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'
 import { World } from '../../support/world/world.ts'
 
 const PROPOSE_MS = 300
@@ -46,3 +46,16 @@ function loseSiteAfter(blocks: number) {
   for (const { node, site } of world.hosts.values()) if (site === 'x') world.freeze(node)
   return { world, write }
 }
+
+test('[SP1] a standby that acknowledges in time is not silent, however late its heartbeats are', () => {
+  const world = settledWorld({ clusters: 1, nodes: 2 })
+  const master = world.host('c1-n1')
+  const feed = master.feed.bind(master)
+  master.feed = (input, ...rest) =>
+    input.kind === 'peer' && input.message.t === 'heartbeat' ? undefined : feed(input, ...rest)
+  for (let write = 0; write < 5; write++) {
+    world.submit('c1-n1', 'key')
+    world.run(200)
+  }
+  expect(master.events.filter(({ event }) => event.kind === 'guard-suspect')).toEqual([])
+})

@@ -44,7 +44,7 @@ export function keepSeenPeers(
     try {
       // EL11: a slow disk must not hold up heartbeats. The next links replace a file that a power cut has lost.
       const file = join(config.dataFolder, FILE)
-      await writeFile(`${file}.new`, `${JSON.stringify([...seen.values()])}\n`)
+      await writeFile(`${file}.new`, `${JSON.stringify([...seen.values()])}\n`, { mode: 0o644 })
       await rename(`${file}.new`, file)
       hasNews = false
     } catch {

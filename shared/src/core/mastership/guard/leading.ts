@@ -134,6 +134,7 @@ export function receiveAck(state: GuardState, from: NodeId, ack: AppendAck, cont
   }
   const next: Follower = {
     acked: ack.durable,
+    ackedAt: context.now,
     sent: follower.sent,
     waitingSince: ack.durable.index < follower.sent ? context.now : null,
   }
@@ -323,8 +324,9 @@ function streamEntries(
       held: toldHeld(step.role),
     },
   })
-  const waitingSince =
-    follower.waitingSince ?? (context.isUnheard?.(to) ? overdueSince(step.state, context) : context.now)
+  // The heartbeat of a follower with a slow disk can be behind its acknowledgements.
+  const isGone = () => context.isUnheard?.(to) && (follower.ackedAt ?? -Infinity) <= overdueSince(step.state, context)
+  const waitingSince = follower.waitingSince ?? (isGone() ? overdueSince(step.state, context) : context.now)
   setFollower(step, to, { ...follower, sent: last.index, waitingSince })
 }
 

@@ -14,6 +14,8 @@ export interface GuardPolicy {
 
 /** What a master knows of one attached follower. */
 export interface Follower {
+  /** When its last acknowledgement arrived. */
+  readonly ackedAt?: Instant
   /** On the follower's stable storage, at this token. */
   readonly acked: LogPosition
   /** Last entry sent on the link. */
