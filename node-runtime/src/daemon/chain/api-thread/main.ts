@@ -68,7 +68,6 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
         report: reportTo(log),
         refused: (request) => void mainThread.refused(request),
       })
-      index?.start()
       scanBlocks({ reader, blocks, note: noteOf('scan') }, jobs)
       collectDeadBuffers((options, run) => jobs.add(options, run))
       if (settings.archive !== null) {
@@ -93,6 +92,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
           jobs,
         )
       }
+      index?.start(jobs)
       jobs.start()
       endWatch = watchMainThread(new Pulse(pulse), settings.dataFolder, {
         node: settings.node,

@@ -21,7 +21,7 @@ import { type Effect, effectsOf } from '@baton/shared/core/chain/transactions/ef
 import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import type { FoundPlaces, Place, Search } from '../../../api/node-service.ts'
 import { storageError } from '../../../platform/files/storage-error.ts'
-import type { Pause } from '../../../platform/jobs.ts'
+import type { Job, Pause } from '../../../platform/jobs.ts'
 import { Jobs } from '../../../platform/jobs.ts'
 import type { DiskRoom } from '../../host/disk-room.ts'
 import type { NoteObstacle } from '../../status/background-work.ts'
@@ -98,8 +98,8 @@ export class TransactionIndex {
   #next: Open | null = null
   /** Why it cannot be used. */
   #why = 'it is being opened'
-  readonly #jobs = new Jobs()
-  readonly #job = this.#jobs.add({ firstMs: 0, everyMs: LIMITS.indexLookMs }, () => this.#advance())
+  #job: Job | undefined
+  #isStopped = false
   /** False after a failure or on a full disk, until the next try. */
   #mayGrow = false
   #isWanted: boolean
@@ -109,12 +109,16 @@ export class TransactionIndex {
     this.#isWanted = !ports.onDemand || hasIndexFile(ports.folder)
   }
 
-  start(): void {
-    this.#jobs.start()
+  /** @param jobs those of its thread, which share one timer */
+  start(jobs = new Jobs()): void {
+    this.#job = jobs.add({ firstMs: 0, everyMs: LIMITS.indexLookMs }, () =>
+      this.#isStopped ? 'rest' : this.#advance(),
+    )
+    jobs.start()
   }
 
   stop(): void {
-    this.#jobs.stop()
+    this.#isStopped = true
     this.#mayGrow = false
     for (const open of [this.#open, this.#next]) if (open !== null) closeQuietly(open)
     this.#open = this.#next = null
@@ -178,12 +182,12 @@ export class TransactionIndex {
 
   #begin(): void {
     this.#isWanted = true
-    this.#job.wake(0)
+    this.#job?.wake(0)
   }
 
-  async #advance(): Promise<Pause> {
+  async #advance(): Promise<Pause | undefined> {
     const { isBusy, room, isInSyncSet } = await this.#ports.load()
-    if (this.#jobs.isStopped) return 'rest'
+    if (this.#isStopped) return 'rest'
     this.#mayGrow = room === null || leavesRoom(room)
     this.#isWanted ||= isInSyncSet
     if (!this.#isWanted) return LIMITS.indexRetryMs
@@ -193,7 +197,7 @@ export class TransactionIndex {
     if (!this.#mayGrow) return LIMITS.indexRetryMs
     // Only what is on disk counts as going on: a full disk shows at the commit.
     if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
-    return hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : LIMITS.indexLookMs
+    return hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : undefined
   }
 
   /** One slice. False when there is nothing more to do for now. @param isEager does not wait until the tables have a block */
