@@ -216,6 +216,11 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     sceneSpec('deniedShortLog'),
     off(ADOPT, 'mark.syncSet.length + (mark.short?.length ?? 0) > 1'),
   ),
+  defect('outsider-ends-recovery', 'a view from outside the sync set ends a recovery', sceneSpec('forgedEnd'), [
+    ADOPT,
+    'viewOf(registry, grant.node, syncSet)',
+    'viewOf(registry, grant.node)',
+  ]),
   defect('late-grant-falls-back', 'a grant between two restores allows a fallback', sceneSpec('lateShortLog'), [
     ADOPT,
     '{ ...mark, needsAll: true }',

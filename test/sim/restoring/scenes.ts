@@ -177,6 +177,11 @@ export const SCENES = {
     network: [1, 2],
     play: (play) => loseShortMark(play, 'denied'),
   },
+  forgedEnd: {
+    title: '[RG13, RC3] a node outside the sync set cannot end the recovery of a master that has no view',
+    network: [1, 2],
+    play: (play) => loseShortMark(play, 'forged'),
+  },
   lateShortLog: {
     title: '[RG13, RC3] a log that seemed short allows no fallback, although its grant arrives between two restores',
     network: [1, 2],
@@ -381,7 +386,7 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
   }
 }
 
-function loseShortMark(play: Play, mark: 'unseen' | 'denied' | 'late'): void {
+function loseShortMark(play: Play, mark: 'unseen' | 'denied' | 'forged' | 'late'): void {
   const { master, standby, world, deciding } = play
   const copy = standby.disk.copy()
   play.demandVote('the log grows')
@@ -403,11 +408,16 @@ function loseShortMark(play: Play, mark: 'unseen' | 'denied' | 'late'): void {
   }
   replace()
   if (mark !== 'late') tellGrant()
-  if (mark === 'denied') world.cut(master.node, standby.node)
+  if (mark === 'denied' || mark === 'forged') world.cut(master.node, standby.node)
   play.run(100)
+  if (mark === 'forged') {
+    play.kill([standby])
+    standby.disk.view = undefined
+  }
   play.start()
   const lastClean = { token: view.lastClean!.token, syncSet: [master.node, standby.node] }
   if (mark === 'denied') master.feed({ kind: 'view', view: { ...view, lastClean } })
+  if (mark === 'forged') master.feed({ kind: 'view', view: { ...view, lastClean: null } })
   world.run(10_000, () => play.deciding === to)
   if (mark === 'late') {
     world.run(3_000, () => standby.state.restart.view?.generation !== view.generation)
@@ -419,6 +429,8 @@ function loseShortMark(play: Play, mark: 'unseen' | 'denied' | 'late'): void {
   // After each event: the contradiction that follows a fallback would end the run as excused.
   const hasEnded = world.run(40_000, () => play.registry.recovery === null)
   play.demand('RC3 a short log allows no fallback', () => !hasEnded, 0)
+  // No node that counts knows which logs have all votes, so the rest is left to an operator.
+  if (mark === 'forged') return
   world.mend(master.node, standby.node)
   play.start()
   play.demand('RC3 all logs end the recovery', () => play.isWhole())

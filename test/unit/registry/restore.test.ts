@@ -181,6 +181,22 @@ describe('the state shown by nodes', () => {
     expect(cluster.registry.restore).toBeNull()
   })
 
+  test('[RG13] the mark of an earlier restore counts from any node, and its logs only from the sync set', () => {
+    const markFrom = (node: NodeId) => {
+      const { cluster, granted } = restored()
+      const lastClean = { token: token(2), syncSet: [node] }
+      const { version, syncSet } = granted
+      const view = { ...token(2, 1), version, syncSet, members: [], bars: [], orders: [], pause: null, lastClean }
+      const memory = { promised: null, nodes: [], recovered: null, view, isStored: true }
+      const grant = grantOf(granted)
+      cluster.send({ kind: 'shown', node, session: cluster.session(node), grant, reshape: null, memory })
+      cluster.shows(B, granted, node === C ? { version: cluster.version, syncSet: [B, C] } : null)
+      expect(cluster.registry.restore).toBeNull()
+      return cluster.registry.recovery?.lastClean.syncSet
+    }
+    expect([markFrom(C), markFrom(A)]).toEqual([[C], []])
+  })
+
   test('[RG8] stays known when its node later shows less', () => {
     const { cluster, granted, addedC } = restored()
     cluster.shows(B, granted, addedC)

@@ -104,14 +104,14 @@ function withoutEnded(registry: FoundedRegistry, view: KeptView, wasReplaced: bo
   return { ...registry, quarantine, bars, orders, ordersSeen, pause }
 }
 
-/** RG13: the master's view, so that no other node can bar one. If the master has none, the newest. */
-function viewOf(registry: Created, master: NodeId): KeptView | null {
-  return registry.restore?.shown.get(master)?.memory?.view ?? viewsOf(registry)[0] ?? null
+/** RG13: the master's view, so that no other node can bar one. If the master has none, the newest of `others`, or of all nodes. */
+function viewOf(registry: Created, master: NodeId, others?: readonly NodeId[]): KeptView | null {
+  return registry.restore?.shown.get(master)?.memory?.view ?? viewsOf(registry, others)[0] ?? null
 }
 
 /** Newest first. */
-function viewsOf({ restore }: Created): readonly KeptView[] {
-  const views = [...(restore?.shown.values() ?? [])].flatMap(({ memory }) => memory?.view ?? [])
+function viewsOf({ restore }: Created, nodes = [...(restore?.shown.keys() ?? [])] as readonly NodeId[]): KeptView[] {
+  const views = nodes.flatMap((node) => restore?.shown.get(node)?.memory?.view ?? [])
   return views.sort((a, b) => b.generation - a.generation || b.version - a.version)
 }
 
@@ -136,13 +136,18 @@ function withOperations(registry: FoundedRegistry, view: KeptView): FoundedRegis
 }
 
 /** The recorded recovery mark, if `grant` is the recorded one. Otherwise that of the master's view, or one without logs that could end the recovery early. */
-function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
+function recoveryOf(registry: Created, { grant, syncSet }: Best): Recovery | null {
   const isRecorded = registry.status === 'founded' && sameToken(registry.lastGrant, grant)
   // An incomplete restore has set this mark after the grant, so the master has not ended that recovery.
   if (isRecorded && registry.recovery && sameToken(registry.recovery.lastClean.token, grant)) return registry.recovery
-  const view = viewOf(registry, grant.node)
+  // Views are not signed. A node of the sync set gains nothing by a false one: it could take over, or hide votes of its log.
+  const view = viewOf(registry, grant.node, syncSet)
+  const withoutLogs: Recovery = { lastClean: { token: tokenIn(grant), syncSet: [] } }
   // An earlier restore has set this mark, and has granted nothing since.
-  if (view?.lastClean && view.generation > grant.generation) return { lastClean: view.lastClean }
+  const restoredMark = (one: KeptView | null) => (one && one.generation > grant.generation ? one.lastClean : null)
+  const restored = restoredMark(view)
+  if (restored) return { lastClean: restored }
+  if (restoredMark(viewOf(registry, grant.node))) return withoutLogs
   const { recovered, view: own } = registry.restore?.shown.get(grant.node)?.memory ?? {}
   if (recovered && sameToken(recovered, grant)) return null
   if (isRecorded) return registry.recovery
@@ -150,12 +155,14 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   if (view && sameToken(view, grant)) return view.lastClean && { lastClean: view.lastClean }
   // A master that has stored only the view of its claim, or of a restore without its grant, has not ended this recovery.
   const mark = markFromRestore(own, grant) ?? markFromBasis(own, grant)
-  if (mark === null) return { lastClean: { token: tokenIn(grant), syncSet: [] } }
+  if (mark === null) return withoutLogs
   // Any of these logs may have seemed short to the earlier registry, so none ends the recovery alone.
   if (mark.syncSet.length + (mark.short?.length ?? 0) > 1) return { lastClean: { ...mark, needsAll: true } }
   // No other log could correct the only one. Views are not signed, so all that have the mark must call it complete.
-  const seen = viewsOf(registry).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
-  const isComplete = (node: NodeId) => seen.length > 0 && seen.every(({ syncSet }) => syncSet.includes(node))
+  const marksOf = (nodes?: readonly NodeId[]) =>
+    viewsOf(registry, nodes).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
+  const isComplete = (node: NodeId) =>
+    marksOf([...syncSet, node]).length > 0 && marksOf().every((seen) => seen.syncSet.includes(node))
   return { lastClean: { token: mark.token, syncSet: mark.syncSet.filter(isComplete) } }
 }
 
