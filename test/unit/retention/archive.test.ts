@@ -1,15 +1,16 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { checkArchivePage, decodeArchivePage } from '@baton/shared/core/chain/retention/archive-page'
-import { writeArchived } from '@baton/shared/core/chain/retention/copies'
-import { readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
+import { type Heights, writeArchived } from '@baton/shared/core/chain/retention/copies'
+import { firstBlock, readHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openHeader } from '../../../node-runtime/src/api/open-header.ts'
 import { trustWith } from '../../../node-runtime/src/client/proof-file.ts'
+import { Archiver } from '../../../node-runtime/src/daemon/chain/archive/archiver.ts'
 import { keepArchive } from '../../../node-runtime/src/daemon/chain/archive/keep-archive.ts'
 import { accepted } from '../../../node-runtime/src/daemon/chain/snapshots/accepted.ts'
 import { HistoryFetcher } from '../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
@@ -20,6 +21,7 @@ import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-f
 import { useLimits } from '../../support/limits.ts'
 import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
+import { SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, changeByte, filesIn, genesis, portsOf, verified } from './archived.ts'
 import { changingChain, dropSome, freshFolder } from './long-chain.ts'
 
@@ -188,6 +190,39 @@ test('[AR7, RT6] a node no longer says that it has archived blocks whose file is
   keepArchive({ ...portsOf(network, folder), ...ports }, { add: node.job, isStopped: false })
   startJobs(node)
   await expect.poll(() => archived.mock.calls[0], SLOWLY).toEqual([{ from: 17, to: 24 }, true])
+})
+
+test('[AR1, RT6] a restored node counts the earlier files of its folder, down to a damaged one', SLOWLY, async () => {
+  const { network } = await changingChain(genesis)
+  const [folder, node, archived] = [freshFolder(), testNode(), vi.fn(async (_: Heights | null) => {})]
+  await archiveAll(portsOf(network, folder))
+  while (dropSome(network.store, network.chain, { excessBytes: 1e9 }) > 0);
+  const archiver = new Archiver(portsOf(network, folder))
+  changeByte(blocksIn(folder)[0]!, 100)
+  const reader = Object.assign(network.store, { catchUp() {} })
+  const ports = { reader, log: node.log, dataFolder: freshFolder(), from: 1, note() {}, archived }
+  keepArchive({ ...portsOf(network, folder), ...ports }, { add: node.job, isStopped: false })
+  startJobs(node)
+  expect(firstBlock(reader)).toBeGreaterThan(17)
+  await expect.poll(() => archived.mock.lastCall?.[0]?.from, SLOWLY).toBe(9)
+  expect(await archiver.earlier(9 as Height)).toBeNull()
+  changeByte(blocksIn(folder)[0]!, 100)
+  expect(await archiver.earlier(9 as Height)).toBe(1)
+})
+
+test('[AR1, RT6] an earlier file of another chain of the network does not count', SLOWLY, async () => {
+  const [{ network }, other] = [await changingChain(genesis), new SignedConsortium(genesis, freshFolder())]
+  onTestFinished(() => other.store.close())
+  for (let blocks = 0; blocks < 30; blocks++) await other.decide()
+  const [folder, foreign] = [freshFolder(), freshFolder()]
+  await archiveAll(portsOf(network, folder))
+  await archiveAll(portsOf(other, foreign))
+  while (dropSome(network.store, network.chain, { excessBytes: 1e9 }) > 0);
+  expect(await new Archiver(portsOf(network, folder)).earlier(17 as Height)).toBe(9)
+  rmSync(blocksIn(folder)[1]!)
+  for (const file of blocksIn(foreign).slice(0, 2)) copyFileSync(file, join(folder, basename(file)))
+  expect((await new Archiver(portsOf(network, folder)).list()).with(16)).toMatchObject([{ from: 9, to: 16 }])
+  expect(await new Archiver(portsOf(network, folder)).earlier(17 as Height)).toBeNull()
 })
 
 function blocksIn(folder: string): readonly string[] {

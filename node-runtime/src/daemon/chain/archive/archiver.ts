@@ -11,6 +11,7 @@ import type { LongWork } from '@baton/shared/base/long-work'
 import { storedChangeProofs } from '@baton/shared/core/chain/proofs/change-proof'
 import { dateOf } from '@baton/shared/core/chain/retention/block-age'
 import type { Heights } from '@baton/shared/core/chain/retention/copies'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
@@ -62,6 +63,8 @@ export class Archiver {
   readonly #ports: ArchiverPorts
   readonly #genesis: Hash
   #measured: Measured | null = null
+  /** Earlier files that did not pass, each with its time of change, so that a repaired one is read again. */
+  readonly #damaged = new Set<string>()
 
   constructor(ports: ArchiverPorts) {
     this.#ports = ports
@@ -111,6 +114,44 @@ export class Archiver {
     return this.#write(from, to, damaged)
   }
 
+  /**
+   * Verifies a file with the block before those that count, which the store may lack.
+   * @param next the first block that counts
+   * @returns the first block of that file; null if the folder has none that passes
+   */
+  async earlier(next: Height): Promise<Height | null> {
+    const listing = await this.list()
+    const height = (next - 1) as Height
+    for (const listed of listing.with(height)) {
+      let version = ''
+      try {
+        version = `${listed.path} ${(await stat(listed.path)).ctimeMs}`
+        const hash = this.#damaged.has(version) ? undefined : await this.#parentOf(next, listing)
+        if (hash === undefined) continue
+        await this.#check(listed, { height, hash })
+        for (const path of [listed.path, listing.path]) await sync(path)
+        return listed.from
+      } catch (error) {
+        // The node does not need this file, so no fault of it holds up the archive.
+        if (isDamagedFile(error) && error.details.file === listed.path) this.#damaged.add(version)
+      }
+    }
+    return null
+  }
+
+  /** Below the store's blocks, the files with this block tell. One of them is verified, so all must agree. */
+  async #parentOf(height: Height, listing: ArchiveFolder): Promise<Hash | undefined> {
+    const { genesis, reader, blocks } = this.#ports
+    if (height >= firstBlock(reader)) return blocks.header((height - 1) as Height)?.block.hash
+    const parents = new Set<Hash | undefined>()
+    for (const listed of listing.with(height)) {
+      await using file = await listing.open(listed)
+      const page = await file.page(file.pageWith(height), (await archiveTrust(genesis, [], file.head.notices)).trust)
+      parents.add(page.find(({ block }) => block.header.height === height)?.block.header.previous)
+    }
+    return parents.size === 1 ? [...parents][0] : undefined
+  }
+
   *#endOfFile(from: Height): LongWork<Height | null> {
     const { reader, fileBytes, everyMs } = this.#ports
     const periodOf = (height: Height) => Math.floor((dateOf(sha256, reader, height) ?? 0) / everyMs)
@@ -150,18 +191,22 @@ export class Archiver {
     }
   }
 
-  /** With what the file itself has, as a reader of it will. */
-  async #check(listed: ListedFile): Promise<void> {
+  /**
+   * With what the file itself has, as a reader of it will.
+   * @param known a block of this node's chain that the file must have; by default its last one, as the store has it
+   */
+  async #check(listed: ListedFile, known?: { readonly height: Height; readonly hash: Hash }): Promise<void> {
     const { genesis, blocks, goesOn } = this.#ports
     await using file = await ArchiveFile.open(listed.path)
     file.requireToBe(this.#genesis, listed)
-    let last: Hash | undefined
+    const height = known?.height ?? listed.to
+    let found: Hash | undefined
     await file.check((await archiveTrust(genesis, [], file.head.notices)).trust, (page) => {
-      last = page.at(-1)!.block.hash
+      found ??= page.find(({ block }) => block.header.height === height)?.block.hash
       goesOn()
     })
-    if (last !== blocks.header(listed.to)?.block.hash) {
-      throw damagedFile(listed.path, `its block ${listed.to} is not the one of this node's chain`)
+    if (found !== (known ?? blocks.header(height)?.block)?.hash) {
+      throw damagedFile(listed.path, `its block ${height} is not the one of this node's chain`)
     }
   }
 }

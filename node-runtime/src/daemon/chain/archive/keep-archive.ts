@@ -32,6 +32,8 @@ export interface ArchivePorts extends Omit<ArchiverPorts, 'goesOn' | 'passedOver
 const LOOK_MS = 1_000
 /** How often the note of what is archived is compared with the folder. */
 const CHECK_MS = 5_000
+/** Earlier files can be many, so the thread rests for this multiple of the time that each has taken. */
+const EARLIER_REST = 4
 const TRUST_THE_TOOL = 'let it copy them instead, or set from = 999999999999 under [archive]'
 const PAUSES = { firstMs: 1_000, mostMs: 30_000 }
 /** A network folder can hang without an error. */
@@ -99,6 +101,21 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     checkedAt = performance.now()
   }
 
+  let earlierAt = 0
+  /** RT6: after a restore, the files before the node's first block count again, so that no peer takes its own blocks for the last copy. */
+  async function countEarlierFile(): Promise<void> {
+    const [next, began] = [archived?.from ?? firstBlock(reader), performance.now()]
+    if (next <= ports.from || began < earlierAt) return
+    const from = await archiver.earlier(next)
+    const now = performance.now()
+    earlierAt = now + Math.max(EARLIER_REST * (now - began), from === null ? CHECK_MS : 0)
+    if (from === null) return
+    await requireOwnArchive(folder, ports.dataFolder)
+    const heights = { from, to: archived?.to ?? ((next - 1) as Height) }
+    await ports.archived(heights, false)
+    archived = heights
+  }
+
   async function nextFile(): Promise<boolean> {
     // Later, a missing folder is a disk that is not mounted.
     if (archived === null) await mkdir(folder, 0o750).catch(() => undefined)
@@ -107,7 +124,7 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     reader.catchUp()
     await checkFolder()
     const file = await archiver.archive(firstUnarchived(firstBlock(reader), archived))
-    if (file === null) return false
+    if (file === null) return countEarlierFile().then(() => false)
     await requireOwnArchive(folder, ports.dataFolder)
     const { from, to, path, isWritten } = file
     const heights = { from: archived?.to === from - 1 ? archived.from : from, to }
