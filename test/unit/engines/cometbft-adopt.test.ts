@@ -2,9 +2,10 @@
 
 import { once } from 'node:events'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { type AddressInfo, createServer } from 'node:net'
 import { dirname, join } from 'node:path'
-import type { NodeId } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import { signStatement } from '@baton/shared/trust/statements'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { adopt, confirmFenced, release, withEngine } from '../../../node-runtime/src/cli/run/cometbft.ts'
 import { fork } from '../../../node-runtime/src/cli/run/cometbft-chains.ts'
@@ -15,9 +16,12 @@ import { homeAt, signedInFile } from '../../../node-runtime/src/daemon/engines/c
 import { standInKey, validatorKeyOf } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
 import { readOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
 import { canonicalVote } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
+import { writeAddresses } from '../../../node-runtime/src/daemon/membership/address-file.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { NODE } from '../../support/samples/fixed-network.ts'
 import { folder, GOOD } from '../config/fixture.ts'
+import { certificateOf, NOW } from '../daemon/membership-fixture.ts'
 
 const KEY = standInKey()
 const [KEY_FILE, STATE_FILE] = ['old/config/priv_validator_key.json', 'old/data/priv_validator_state.json']
@@ -153,6 +157,18 @@ test('[SG3] a release is refused while another node of the cluster runs, whateve
   const refusal = `could sign (c1-n2 at 127.0.0.1:${otherPort}`
   await expect(release({ ...options, signedUpTo: '5', fenced: ['c1-n2'] })).rejects.toThrow(refusal)
   expect(allFiles()).toEqual(before)
+})
+
+test('[SG3, MB40] a release is refused while a node runs at the address that it has signed', async () => {
+  const server = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const { jws } = await certificateOf({ node: 'c1-n2' as NodeId, cluster: 'c1' as ClusterId })
+  const statement = await signStatement('address', { certificate: jws, issuedAt: NOW, address }, NODE.privateKey)
+  mkdirSync(join(path, 'data'))
+  writeAddresses(join(path, 'data'), { statements: [statement], routes: [] })
+  await expect(release({ ...options, signedUpTo: '5' })).rejects.toThrow(`could sign (c1-n2 at ${address})`)
 })
 
 test('[SG3] a release needs the word of the operator for a node that it cannot ask', async () => {

@@ -2,13 +2,14 @@
 
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { probeAddress } from '../../links/transport/probe.ts'
+import { knownPeers } from '../../membership/signed-addresses.ts'
 import { storedNodes } from './last-signed.ts'
 import { refusal } from './refusal.ts'
 
 const PROBE_MS = 2_000
 
 /**
- * Only a host that refuses the connection shows that its node is stopped.
+ * Only a host that refuses the connection shows that its node is stopped. A node that has moved must also be stopped at the address that it has signed.
  * @param fenced nodes that the operator has switched off, and whose hosts need not answer
  * @throws BatonError BAD_REQUEST, DATA_FOLDER_IN_USE
  */
@@ -17,11 +18,18 @@ export async function checkOthersStopped(config: NodeConfig, fenced: readonly st
   const addresses = new Map(
     peers.filter((peer) => peer.cluster === cluster).map(({ node, address }) => [node, address]),
   )
+  const nodes = [...new Set([...addresses.keys(), ...storedNodes(dataFolder)])]
+  const signed = knownPeers(config).flatMap(([node, peer]) =>
+    peer.cluster === cluster && nodes.includes(node) && peer.address !== addresses.get(node)
+      ? { node, address: peer.address }
+      : [],
+  )
   const probed = await Promise.all(
-    [...new Set([...addresses.keys(), ...storedNodes(dataFolder)])].map(async (node) => {
-      const address = addresses.get(node)
-      return { node, address, found: address === undefined ? null : await probeAddress(address, PROBE_MS) }
-    }),
+    [...nodes.map((node) => ({ node, address: addresses.get(node) })), ...signed].map(async ({ node, address }) => ({
+      node,
+      address,
+      found: address === undefined ? null : await probeAddress(address, PROBE_MS),
+    })),
   )
   const running = probed.filter(({ found }) => found === 'open').map(({ node, address }) => `${node} at ${address}`)
   if (running.length > 0) {
@@ -35,7 +43,7 @@ export async function checkOthersStopped(config: NodeConfig, fenced: readonly st
       ? `${node} has no address in ${config.file}`
       : `the host of ${node} does not answer at ${address}`,
   )
-  const names = [...fenced, ...unknown.map(({ node }) => node)].join(',')
+  const names = [...new Set([...fenced, ...unknown.map(({ node }) => node)])].join(',')
   const remedy = `make sure that each is switched off for good, then add --fenced ${names}`
   throw refusal(`a node may still run and sign (${why.join(', ')})`, remedy)
 }
