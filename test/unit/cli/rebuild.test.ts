@@ -1,7 +1,8 @@
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { openSeatStore } from '../../../node-runtime/src/daemon/store/seat-store.ts'
+import { usableAsides } from '../../../node-runtime/src/daemon/store/set-aside.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { madeNetwork, TIMEOUT_MS } from './made-network.ts'
 import { runBaton } from './run-baton.ts'
@@ -27,4 +28,14 @@ test('[RG9, CLI3] moves aside only what a stopped node has computed, and refuses
   const left = readdirSync(node('data')).filter((name) => name.startsWith('node.db') || name.startsWith('seat.db'))
   expect(left.filter((name) => name.startsWith('node.db'))).toEqual([])
   expect(left).toContain('seat.db')
+})
+
+test('[RG9] moves aside the journals of a database that is gone', { timeout: TIMEOUT_MS }, async () => {
+  mkdirSync(node('data'), { recursive: true })
+  const journals = ['node.db-redo', 'node.db-wal']
+  for (const file of journals) writeFileSync(node('data', file), 'left')
+  const { aside } = JSON.parse((await rebuild('--yes', '--json')).stdout) as { aside: string }
+  expect(readdirSync(aside).sort()).toEqual(journals)
+  expect(readdirSync(node('data')).filter((name) => name.startsWith('node.db'))).toEqual([])
+  expect(usableAsides(node('data'))).not.toContain(aside)
 })

@@ -1,11 +1,12 @@
 /** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
 
-import { rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { atStake, describeSpans, isConsented } from '@baton/shared/core/chain/retention/inventory'
 import { COPIES_NOTE_FILE } from '../../daemon/chain/copies/for-commands.ts'
 import { configBeforeStart } from '../../daemon/load-config.ts'
+import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { lockForAside, setDatabaseAside } from '../../daemon/store/set-aside.ts'
 import { type RebuildStake, rebuildStake } from '../../operator/backup/rebuild-stake.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -25,7 +26,9 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
   // Held across the prompt: a node that started meanwhile could get the last copy of further blocks.
   const lock = lockForAside(dataFolder)
   using _held = { [Symbol.dispose]: lock.release }
-  const stake = await rebuildStake(config)
+  // Journals without their database give no block, and must not meet the database of a backup.
+  const hasDatabase = existsSync(join(dataFolder, DATABASE_FILE))
+  const stake: RebuildStake = hasDatabase ? await rebuildStake(config) : { blocks: [], votes: [], told: [] }
   const { blocks, left } = stake
   const listing = (folder: string) =>
     `baton verify ${shellWord(folder)} --genesis ${shellWord(genesisFile)} --list ${heightsWord(blocks)}`
@@ -42,7 +45,7 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
     )
   }
   await confirm(node, yes, 'repeat the command with --yes')
-  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined)
+  const aside = setDatabaseAside(dataFolder, new Date(), blocks.length > 0 || left !== undefined || !hasDatabase)
   rmSync(join(dataFolder, COPIES_NOTE_FILE), { force: true })
   if (json) return printJson({ node, aside })
   if (blocks.length > 0) print(`To list the transactions of the blocks that are given up: ${listing(aside)}`)

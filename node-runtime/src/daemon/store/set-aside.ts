@@ -29,6 +29,8 @@ const WRONG = `-wrong-result${KEPT}`
 const REPAIRED_FILE = 'repaired'
 /** Ends the name of a folder whose blocks an operator has given up. The node never reads it. */
 const GIVEN_UP = '-given-up'
+/** The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored. */
+const DATABASE_FILES = ['', '-wal', '-shm', '-redo', '-redo2'].map((end) => `${DATABASE_FILE}${end}`)
 
 /** @throws BatonError BAD_REQUEST when no further database may be put aside; errors of the file system */
 export function requireRoomAside(folder: string): void {
@@ -40,9 +42,9 @@ export function requireRoomAside(folder: string): void {
   })
 }
 
-/** @throws BatonError BAD_REQUEST when there is no database or no room for it, DATA_FOLDER_IN_USE while the node runs */
+/** @throws BatonError BAD_REQUEST when there is neither a database nor a journal, or no room for them, DATA_FOLDER_IN_USE while the node runs */
 export function lockForAside(folder: string): FolderLock {
-  if (!existsSync(join(folder, DATABASE_FILE))) {
+  if (!DATABASE_FILES.some((file) => existsSync(join(folder, file)))) {
     throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`)
   }
   requireRoomAside(folder)
@@ -56,9 +58,7 @@ export function lockForAside(folder: string): FolderLock {
 export function setDatabaseAside(folder: string, now: Date, isGivenUp = false): string {
   try {
     const aside = newFolder(folder, now, isGivenUp ? GIVEN_UP : '')
-    // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
-    for (const end of ['', '-wal', '-shm', '-redo', '-redo2']) {
-      const file = `${DATABASE_FILE}${end}`
+    for (const file of DATABASE_FILES) {
       if (existsSync(join(folder, file))) renameSync(join(folder, file), join(aside, file))
       syncFolder(folder)
     }
