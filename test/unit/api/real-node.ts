@@ -26,6 +26,7 @@ import { AvailabilityRecorder } from '../../../node-runtime/src/daemon/status/av
 import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { systemClock } from '../../../node-runtime/src/platform/clock.ts'
 import { OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { startedJobs } from '../../support/started-jobs.ts'
 import { testNode } from '../../support/test-node.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 import { storedBlocksOf, UNWATCHED } from '../daemon/stored-blocks.ts'
@@ -160,7 +161,7 @@ export async function realNode() {
 
   const listen = { host: '127.0.0.1', port: 0 }
   const api = await startApi(service, { listen, report: (error) => reported.push(error), refused: () => {} })
-  index.start()
+  index.start(startedJobs())
   afterAll(async () => {
     submissions.stop()
     index.stop()

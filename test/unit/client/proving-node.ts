@@ -29,6 +29,7 @@ import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thr
 import { MemoryStore } from '../../support/memory-store.ts'
 import { fixedKeyPair } from '../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, ownerOf, signedGenesis } from '../../support/samples/signed-chain.ts'
+import { startedJobs } from '../../support/started-jobs.ts'
 import { buildProposal } from '../../support/unpaused.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
@@ -86,7 +87,7 @@ export async function provingNode(
   const folder = mkdtempSync(join(tmpdir(), 'baton-proving-'))
   writeFileSync(join(folder, 'genesis.json'), JSON.stringify(genesis))
   const index = new TransactionIndex({ folder, reader: store, ...UNWATCHED, log: { warn: () => {} } })
-  index.start()
+  index.start(startedJobs())
   const memory = createMemoryService()
   const readers = { areHeard: false }
   const api = await startApi(

@@ -13,6 +13,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { FoundPlaces, Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
 import type { DiskRoom } from '../../../node-runtime/src/daemon/host/disk-room.ts'
+import { startedJobs } from '../../support/started-jobs.ts'
 import { ALICE, BOB, bundle, CAROL, Ledger, mint, OWNER, put, signed, transfer } from '../ledger/ledger-network.ts'
 
 let folder: string
@@ -49,7 +50,7 @@ function open(
   }
   const index = new TransactionIndex({ ...ports, ...options })
   running.push(index)
-  index.start()
+  index.start(startedJobs())
   return index
 }
 

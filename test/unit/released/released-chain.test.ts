@@ -30,6 +30,7 @@ import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notic
 import { MemoryStore } from '../../support/memory-store.ts'
 import { ANSWERED, RELEASED, trustAt, unpackPart, unpackReleased } from '../../support/released/folders.ts'
 import { RELEASES, type Release } from '../../support/released/releases.ts'
+import { startedJobs } from '../../support/started-jobs.ts'
 import { answerQuery } from '../../support/whole-forms.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { storedBlocksOf, UNWATCHED } from '../daemon/stored-blocks.ts'
@@ -102,7 +103,7 @@ describe.each(ANSWERED)('version $version', (release) => {
     const log = { warn: (warning: unknown) => void warnings.push(warning) }
     const index = new TransactionIndex({ folder, reader: store, log, ...UNWATCHED })
     onTestFinished(() => index.stop())
-    index.start()
+    index.start(startedJobs())
     for (const { search, places } of release.searches) {
       await expect.poll(() => finish(index.find(search, null, 100)).places).toEqual(places)
     }

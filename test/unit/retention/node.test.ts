@@ -23,6 +23,7 @@ import { StoredFolder } from '../../../node-runtime/src/daemon/store/stored-fold
 import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
 import { useLimits } from '../../support/limits.ts'
 import { signedGenesis } from '../../support/samples/signed-chain.ts'
+import { startedJobs } from '../../support/started-jobs.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
@@ -308,7 +309,7 @@ test('[RT2] the index loses the parts of dropped blocks', SLOWLY, async () => {
     onDemand: false,
   })
   onTestFinished(() => index.stop())
-  index.start()
+  index.start(startedJobs())
   const found = () => finish(index.find({ key: 'record/' }, null, 100)).places.map(({ height }) => height)
   await expect.poll(found, SLOWLY).toHaveLength(20)
   for (let block = 21; block <= 25; block++) await network.put(`record/${block}`)

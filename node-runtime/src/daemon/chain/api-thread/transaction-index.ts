@@ -21,8 +21,7 @@ import { type Effect, effectsOf } from '@baton/shared/core/chain/transactions/ef
 import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import type { FoundPlaces, Place, Search } from '../../../api/node-service.ts'
 import { storageError } from '../../../platform/files/storage-error.ts'
-import type { Job, Pause } from '../../../platform/jobs.ts'
-import { Jobs } from '../../../platform/jobs.ts'
+import type { Job, Jobs, Pause } from '../../../platform/jobs.ts'
 import type { DiskRoom } from '../../host/disk-room.ts'
 import type { NoteObstacle } from '../../status/background-work.ts'
 import {
@@ -110,11 +109,10 @@ export class TransactionIndex {
   }
 
   /** @param jobs those of its thread, which share one timer */
-  start(jobs = new Jobs()): void {
+  start(jobs: Pick<Jobs, 'add'>): void {
     this.#job = jobs.add({ firstMs: 0, everyMs: LIMITS.indexLookMs }, () =>
       this.#isStopped ? 'rest' : this.#advance(),
     )
-    jobs.start()
   }
 
   stop(): void {
