@@ -189,8 +189,11 @@ export class Gossip {
     if (this.#large.size < 2 || narrowBytes >= LIMITS.transactionBytes || !hasTurns()) return NO_KEYS
     const bulky = [...this.#large].filter(({ signed }) => signed.bytes.length > narrowBytes)
     const keys = new Set(bulky.map(keyOf))
-    const startsOthers = (own: Own) => !keys.has(keyOf(own)) && mempool.get(own.signed.id) !== undefined
-    return bulky.length > 1 && [...this.#own.values()].some(startsOthers) ? keys : NO_KEYS
+    if (bulky.length < 2) return NO_KEYS
+    for (const own of this.#own.values()) {
+      if (!keys.has(keyOf(own)) && mempool.get(own.signed.id) !== undefined) return keys
+    }
+    return NO_KEYS
   }
 
   /** What the proposer has from earlier turns takes room too. */
