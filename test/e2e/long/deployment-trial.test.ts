@@ -50,7 +50,9 @@ test('[CP14] a trial fails a cluster over, deploys again under load, and removes
   const trial = await ended
   expect(trial, trial.output + trial.errors).toMatchObject({ status: 0, left: [] })
   expect(trial.calls).toMatch(/^deploy (baton-trial-\w{12})\ndeploy \1\ndelete \1\n$/)
-  expect(trial.output).toMatch(/^ok +round trip +\d+ ms from this host: the preset \w+ fits$/m)
+  expect(trial.output).toMatch(
+    /^ok +round trip +\d+ ms from this host: without the distance between the sites, the preset \w+ fits$/m,
+  )
   expect(trial.output).toMatch(/^ok +deploy again +the nodes have new sessions, the master has stayed/m)
   const failoverMs = Number(/^ok +failover .* waited (\d+) ms$/m.exec(trial.output)?.[1])
   expect(failoverMs).toBeGreaterThan(0)

@@ -228,7 +228,9 @@ describe('baton control-plane check', { timeout: 120_000 }, async () => {
     await fresh().during(HINT, async (url) => {
       const post = expect.stringContaining('HTTP 403')
       expect(await behindProxy(url, null)).toEqual({ post, session: expect.stringMatching(/HTTP 403.*WebSockets/) })
-      const far = expect.stringMatching(/too long for the timings of c1.*: the preset wan fits$/)
+      const far = expect.stringMatching(
+        /too long for the timings of c1.*: without the distance between the sites, the preset wan fits$/,
+      )
       expect(await behindProxy(url, 400)).toEqual({ post, 'round trip': far })
     })
   })

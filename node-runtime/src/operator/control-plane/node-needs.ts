@@ -45,7 +45,10 @@ function roundTrip(controlPlaneMs: number, timed: readonly GenesisCluster[]): Fi
   const tight = timed.filter(({ policy }) => tooFar(policy, trips).length > 0).map(({ cluster }) => cluster)
   // Only the distance between the sites decides whether `fast` fits.
   const preset = fittingPresets(trips).find((name) => name !== 'fast')
-  const fits = preset === undefined ? 'no preset allows for that' : `the preset ${preset} fits`
+  const fits =
+    preset === undefined
+      ? 'no preset allows for that'
+      : `without the distance between the sites, the preset ${preset} fits`
   const wrong = tight.length === 0 ? '' : `, too long for the timings of ${tight.join(', ')} if their nodes are as far`
   const detail = `${Math.ceil(controlPlaneMs)} ms from this host${wrong}: ${fits}`
   return { what: 'round trip', ok: tight.length === 0, detail }

@@ -102,7 +102,10 @@ function watchOf({ delivery: { watch }, guard: { token } }: NodeState): Watch {
 }
 
 function notServing(master: NodeId): Fault {
-  return { error: 'not-serving', why: `the API of ${master} does not answer` }
+  return {
+    error: 'not-serving',
+    why: `the API of ${master} does not answer in its cluster: it hangs, or a firewall closes its port`,
+  }
 }
 
 /** PL3: this node is shown to work. Against a master that is only late or does not serve, it must be no worse in any other respect. */
