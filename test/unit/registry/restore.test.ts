@@ -1,4 +1,4 @@
-import type { LogIndex, NodeId } from '@baton/shared/base/ids'
+import type { LogIndex, NodeId, Version } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, grantOf, RegistryUnderTest, token } from './fixture.ts'
@@ -181,20 +181,32 @@ describe('the state shown by nodes', () => {
     expect(cluster.registry.restore).toBeNull()
   })
 
-  test('[RG13] the mark of an earlier restore counts from any node, and its logs only from the sync set', () => {
-    const markFrom = (node: NodeId) => {
-      const { cluster, granted } = restored()
-      const lastClean = { token: token(2), syncSet: [node] }
-      const { version, syncSet } = granted
+  /** The master B has no view. @param views of other nodes, the oldest first, each with the logs of its mark */
+  function logsOfMark(syncSet: NodeId[], ...views: (readonly [NodeId, NodeId[] | null])[]) {
+    const { cluster, granted } = restored()
+    for (const [at, [node, logs]] of views.entries()) {
+      const [version, lastClean] = [(granted.version + at) as Version, logs && { token: token(2), syncSet: logs }]
       const view = { ...token(2, 1), version, syncSet, members: [], bars: [], orders: [], pause: null, lastClean }
       const memory = { promised: null, nodes: [], recovered: null, view, isStored: true }
       const grant = grantOf(granted)
       cluster.send({ kind: 'shown', node, session: cluster.session(node), grant, reshape: null, memory })
-      cluster.shows(B, granted, node === C ? { version: cluster.version, syncSet: [B, C] } : null)
-      expect(cluster.registry.restore).toBeNull()
-      return cluster.registry.recovery?.lastClean.syncSet
     }
-    expect([markFrom(C), markFrom(A)]).toEqual([[C], []])
+    cluster.shows(B, granted, { version: granted.version, syncSet })
+    expect(cluster.registry).toMatchObject({ restore: null, syncSet })
+    return cluster.registry.recovery?.lastClean.syncSet
+  }
+
+  test('[RG13] the mark of an earlier restore counts from any node, and its logs only from the sync set', () => {
+    expect(logsOfMark([B, C], [C, [C]])).toEqual([C])
+    expect(logsOfMark([B], [A, [A]])).toEqual([])
+    expect(logsOfMark([B, C], [C, [C]], [A, [C]])).toEqual([C])
+  })
+
+  test('[RG13] a newer view from outside the sync set can take logs from that mark, and cannot end it', () => {
+    expect(logsOfMark([B, C], [C, [C]], [A, []])).toEqual([])
+    expect(logsOfMark([B], [A, []], [C, null])).toEqual([])
+    expect(logsOfMark([B, C], [C, [C]], [A, null])).toEqual([C])
+    expect(logsOfMark([B, C], [A, []], [C, null])).toBeUndefined()
   })
 
   test('[RG8] stays known when its node later shows less', () => {

@@ -5,6 +5,7 @@ import { LIMITS } from '../../../../base/limits.ts'
 import type { KeptView } from '../../../../formats/registry-memory.ts'
 import type { LastClean, OrderView } from '../../../../formats/registry-view.ts'
 import type { Grant } from '../../../../formats/statements/types.ts'
+import { isNewer } from '../../election/known.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
 import { markFromBasis } from '../eligibility/recovery.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
@@ -146,9 +147,11 @@ function recoveryOf(registry: Created, { grant, syncSet }: Best): Recovery | nul
   // An earlier restore has set this mark, and has granted nothing since.
   const restoredMark = (one: KeptView | null) => (one && one.generation > grant.generation ? one.lastClean : null)
   const restored = restoredMark(view)
-  if (restored) return { lastClean: restored }
-  if (restoredMark(viewOf(registry, grant.node))) return withoutLogs
   const { recovered, view: own } = registry.restore?.shown.get(grant.node)?.memory ?? {}
+  const newer = own ? [] : viewsOf(registry).filter((one) => view === null || isNewer(one, view))
+  const unvouched = newer.flatMap((one) => restoredMark(one) ?? [])
+  if (unvouched.some((mark) => JSON.stringify(mark) !== JSON.stringify(restored))) return withoutLogs
+  if (restored) return { lastClean: restored }
   if (recovered && sameToken(recovered, grant)) return null
   if (isRecorded) return registry.recovery
   if (!grant.recovering) return null
