@@ -159,17 +159,20 @@ test('[SG3] a release is refused while another node of the cluster runs, whateve
   expect(allFiles()).toEqual(before)
 })
 
-test('[SG3, MB40] a release is refused while a node runs at the address that it has signed', async () => {
-  const server = createServer().listen(0, '127.0.0.1')
-  onTestFinished(() => void server.close())
-  await once(server, 'listening')
-  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
-  const { jws } = await certificateOf({ node: 'c1-n2' as NodeId, cluster: 'c1' as ClusterId })
-  const statement = await signStatement('address', { certificate: jws, issuedAt: NOW, address }, NODE.privateKey)
-  mkdirSync(join(path, 'data'))
-  writeAddresses(join(path, 'data'), { statements: [statement], routes: [] })
-  await expect(release({ ...options, signedUpTo: '5' })).rejects.toThrow(`could sign (c1-n2 at ${address})`)
-})
+test.each(['c1-n2', 'joined'])(
+  '[SG3, MB40] a release is refused while %s runs at the address that it has signed',
+  async (node) => {
+    const server = createServer().listen(0, '127.0.0.1')
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+    const { jws } = await certificateOf({ node: node as NodeId, cluster: 'c1' as ClusterId })
+    const statement = await signStatement('address', { certificate: jws, issuedAt: NOW, address }, NODE.privateKey)
+    mkdirSync(join(path, 'data'))
+    writeAddresses(join(path, 'data'), { statements: [statement], routes: [] })
+    await expect(release({ ...options, signedUpTo: '5' })).rejects.toThrow(`could sign (${node} at ${address})`)
+  },
+)
 
 test('[SG3] a release needs the word of the operator for a node that it cannot ask', async () => {
   const store = openSqliteStore({ folder: join(path, 'data') })

@@ -20,7 +20,7 @@ export async function checkOthersStopped(config: NodeConfig, fenced: readonly st
   )
   const nodes = [...new Set([...addresses.keys(), ...storedNodes(dataFolder)])]
   const signed = knownPeers(config).flatMap(([node, peer]) =>
-    peer.cluster === cluster && nodes.includes(node) && peer.address !== addresses.get(node)
+    peer.cluster === cluster && node !== config.node && peer.address !== addresses.get(node)
       ? { node, address: peer.address }
       : [],
   )
@@ -36,7 +36,10 @@ export async function checkOthersStopped(config: NodeConfig, fenced: readonly st
     const remedy = 'stop every node and disable its service, then repeat the command'
     throw refusal(`the cluster still runs, and could sign (${running.join(', ')})`, remedy)
   }
-  const unknown = probed.filter(({ node, found }) => found !== 'refused' && !fenced.includes(node))
+  // A signed address outlasts its node, so its silence counts only for a node of the list.
+  const unknown = probed.filter(
+    ({ node, found }) => found !== 'refused' && nodes.includes(node) && !fenced.includes(node),
+  )
   if (unknown.length === 0) return
   const why = unknown.map(({ node, address }) =>
     address === undefined
