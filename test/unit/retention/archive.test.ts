@@ -197,7 +197,8 @@ test('[AR1, RT6] a restored node counts the earlier files of its folder, down to
   const [folder, node, archived] = [freshFolder(), testNode(), vi.fn(async (_: Heights | null) => {})]
   await archiveAll(portsOf(network, folder))
   while (dropSome(network.store, network.chain, { excessBytes: 1e9 }) > 0);
-  const archiver = new Archiver(portsOf(network, folder))
+  const passedOver = vi.fn()
+  const archiver = new Archiver(portsOf(network, folder, { passedOver }))
   changeByte(blocksIn(folder)[0]!, 100)
   const reader = Object.assign(network.store, { catchUp() {} })
   const ports = { reader, log: node.log, dataFolder: freshFolder(), from: 1, note() {}, archived }
@@ -205,7 +206,8 @@ test('[AR1, RT6] a restored node counts the earlier files of its folder, down to
   startJobs(node)
   expect(firstBlock(reader)).toBeGreaterThan(17)
   await expect.poll(() => archived.mock.lastCall?.[0]?.from, SLOWLY).toBe(9)
-  expect(await archiver.earlier(9 as Height)).toBeNull()
+  for (const _ of [1, 2]) expect(await archiver.earlier(9 as Height)).toBeNull()
+  expect(passedOver.mock.calls).toEqual([[expect.stringContaining('restore it from another copy')]])
   changeByte(blocksIn(folder)[0]!, 100)
   expect(await archiver.earlier(9 as Height)).toBe(1)
 })

@@ -50,7 +50,9 @@ export async function rebuild({ config: file, yes, json, giveUp }: Options['rebu
   if (json) return printJson({ node, aside })
   if (blocks.length > 0) print(`To list the transactions of the blocks that are given up: ${listing(aside)}`)
   print(
-    `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`,
+    hasDatabase
+      ? `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`
+      : `There was no ${DATABASE_FILE}. Its journals are in ${aside}. If that file was moved, they belong beside it, and may have its last blocks.`,
   )
   print(`Next, correct the program if it gave wrong results. Then: baton run --config ${shellWord(file)}`)
 }

@@ -30,7 +30,7 @@ const REPAIRED_FILE = 'repaired'
 /** Ends the name of a folder whose blocks an operator has given up. The node never reads it. */
 const GIVEN_UP = '-given-up'
 /** The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored. */
-const DATABASE_FILES = ['', '-wal', '-shm', '-redo', '-redo2'].map((end) => `${DATABASE_FILE}${end}`)
+const DATABASE_FILES = ['', '-wal', '-shm', '-journal', '-redo', '-redo2'].map((end) => `${DATABASE_FILE}${end}`)
 
 /** @throws BatonError BAD_REQUEST when no further database may be put aside; errors of the file system */
 export function requireRoomAside(folder: string): void {

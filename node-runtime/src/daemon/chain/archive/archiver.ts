@@ -65,6 +65,8 @@ export class Archiver {
   #measured: Measured | null = null
   /** Earlier files that did not pass, each with its time of change, so that a repaired one is read again. */
   readonly #damaged = new Set<string>()
+  /** The first block of the last earlier file that has passed. */
+  #earliest: { readonly height: Height; readonly parent: Hash } | null = null
 
   constructor(ports: ArchiverPorts) {
     this.#ports = ports
@@ -107,7 +109,7 @@ export class Archiver {
       } catch (error) {
         // The backup tool may have taken it meanwhile.
         if (!isDamagedFile(error) && !isMissing(error)) throw error
-        if (isDamagedFile(error)) passedOver(error.message)
+        if (isDamagedFile(error)) passedOver(`${error.message}. This node writes its blocks anew`)
         damaged.push(listed.path)
       }
     }
@@ -128,21 +130,25 @@ export class Archiver {
         version = `${listed.path} ${(await stat(listed.path)).ctimeMs}`
         const hash = this.#damaged.has(version) ? undefined : await this.#parentOf(next, listing)
         if (hash === undefined) continue
-        await this.#check(listed, { height, hash })
+        const parent = await this.#check(listed, { height, hash })
         for (const path of [listed.path, listing.path]) await sync(path)
+        this.#earliest = { height: listed.from, parent }
         return listed.from
       } catch (error) {
         // The node does not need this file, so no fault of it holds up the archive.
-        if (isDamagedFile(error) && error.details.file === listed.path) this.#damaged.add(version)
+        if (!isDamagedFile(error) || error.details.file !== listed.path) continue
+        this.#damaged.add(version)
+        this.#ports.passedOver(`${error.message}. This node lacks its blocks, so restore it from another copy`)
       }
     }
     return null
   }
 
-  /** Below the store's blocks, the files with this block tell. One of them is verified, so all must agree. */
+  /** After a restart, only the files with this block tell. One of them is verified, so all must agree. */
   async #parentOf(height: Height, listing: ArchiveFolder): Promise<Hash | undefined> {
     const { genesis, reader, blocks } = this.#ports
     if (height >= firstBlock(reader)) return blocks.header((height - 1) as Height)?.block.hash
+    if (height === this.#earliest?.height) return this.#earliest.parent
     const parents = new Set<Hash | undefined>()
     for (const listed of listing.with(height)) {
       await using file = await listing.open(listed)
@@ -194,20 +200,24 @@ export class Archiver {
   /**
    * With what the file itself has, as a reader of it will.
    * @param known a block of this node's chain that the file must have; by default its last one, as the store has it
+   * @returns the parent of its first block
    */
-  async #check(listed: ListedFile, known?: { readonly height: Height; readonly hash: Hash }): Promise<void> {
+  async #check(listed: ListedFile, known?: { readonly height: Height; readonly hash: Hash }): Promise<Hash> {
     const { genesis, blocks, goesOn } = this.#ports
     await using file = await ArchiveFile.open(listed.path)
     file.requireToBe(this.#genesis, listed)
     const height = known?.height ?? listed.to
     let found: Hash | undefined
+    let parent: Hash | undefined
     await file.check((await archiveTrust(genesis, [], file.head.notices)).trust, (page) => {
+      parent ??= page[0]!.block.header.previous
       found ??= page.find(({ block }) => block.header.height === height)?.block.hash
       goesOn()
     })
     if (found !== (known ?? blocks.header(height)?.block)?.hash) {
       throw damagedFile(listed.path, `its block ${height} is not the one of this node's chain`)
     }
+    return parent!
   }
 }
 

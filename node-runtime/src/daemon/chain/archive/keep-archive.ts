@@ -34,6 +34,7 @@ const LOOK_MS = 1_000
 const CHECK_MS = 5_000
 /** Earlier files can be many, so the thread rests for this multiple of the time that each has taken. */
 const EARLIER_REST = 4
+const EARLIER_PAUSES = { firstMs: CHECK_MS, mostMs: 300_000 }
 const TRUST_THE_TOOL = 'let it copy them instead, or set from = 999999999999 under [archive]'
 const PAUSES = { firstMs: 1_000, mostMs: 30_000 }
 /** A network folder can hang without an error. */
@@ -59,7 +60,7 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
       wentOnAt = performance.now()
       if (failures === 0) note(lostAgain)
     },
-    passedOver: (why) => warn('archive-file-damaged', `${why}. This node writes its blocks anew`),
+    passedOver: (why) => warn('archive-file-damaged', why),
   })
 
   let [checkedAt, continuations] = [Number.NEGATIVE_INFINITY, 0]
@@ -101,14 +102,15 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     checkedAt = performance.now()
   }
 
-  let earlierAt = 0
+  let [earlierAt, misses] = [0, 0]
   /** RT6: after a restore, the files before the node's first block count again, so that no peer takes its own blocks for the last copy. */
   async function countEarlierFile(): Promise<void> {
     const [next, began] = [archived?.from ?? firstBlock(reader), performance.now()]
     if (next <= ports.from || began < earlierAt) return
     const from = await archiver.earlier(next)
     const now = performance.now()
-    earlierAt = now + Math.max(EARLIER_REST * (now - began), from === null ? CHECK_MS : 0)
+    misses = from === null ? misses + 1 : 0
+    earlierAt = now + Math.max(EARLIER_REST * (now - began), misses && pauseAfter(misses, EARLIER_PAUSES))
     if (from === null) return
     await requireOwnArchive(folder, ports.dataFolder)
     const heights = { from, to: archived?.to ?? ((next - 1) as Height) }
