@@ -76,8 +76,8 @@ export async function bundleProgram(folder: string, sourcemap = false): Promise<
   const [{ files, sources }, ...bundles] = await Promise.all([
     pages,
     bundleWorker(folder, pages),
-    writeSplitBundles(folder, sourcemap),
     writeWholeBundles(folder, sourcemap),
+    writeSplitBundles(folder, sourcemap),
   ])
   writeFileSync(join(folder, 'console.json'), JSON.stringify(files))
   for (const file of DEMO_FILES) copyFileSync(join(PACKAGE, 'src', file), join(folder, basename(file)))

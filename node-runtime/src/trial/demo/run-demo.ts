@@ -102,7 +102,10 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     const isUsersInput = options.input !== undefined
     load = await loadOf(network, folder, input)
     if (options.once) {
-      const tell = (line: string) => print(`${((nowMs() - began) / 1000).toFixed(1).padStart(5)} s  ${line}`)
+      const tell = (line: string) => {
+        // After Ctrl-C, the running case would report the end of its nodes as a failure.
+        if (!ending.isAsked()) print(`${((nowMs() - began) / 1000).toFixed(1).padStart(5)} s  ${line}`)
+      }
       const page = await startDemoConsole(network, null)
       print(`console ${page.url}`)
       const scenario = runScenario({ network, beside, load, cases, isUsersInput, folder, startMs, tell })

@@ -6,6 +6,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 export interface StopSignals {
   /** Rejects with `StopRequested` on the first signal. */
   readonly rejection: Promise<never>
+  readonly isAsked: () => boolean
   /** Call after the cleanup. Ends the process if a signal has arrived. */
   done(): void
 }
@@ -31,6 +32,7 @@ export function whenAskedToEnd(): StopSignals {
   process.stdout.removeAllListeners('error').on('error', () => end('SIGHUP'))
   return {
     rejection,
+    isAsked: () => asked !== undefined,
     done() {
       for (const signal of SIGNALS) process.off(signal, end)
       if (asked !== undefined) process.exit(128 + constants.signals[asked])

@@ -436,16 +436,18 @@ export class DemoNetwork {
 
   async #untilWhole(what: string, boundMs: number): Promise<void> {
     const height = this.timeline.height
-    const hasCaughtUp = (status: NodeStatus | null = null) =>
-      status !== null && status.height >= height && hasLog(status)
+    const hasCaughtUp = (status: NodeStatus | null) => status !== null && status.height >= height && hasLog(status)
+    const isReady = (files: NodeFiles, status: NodeStatus | null) =>
+      hasCaughtUp(status) &&
+      (status?.role !== 'master' || this.#hasStandby(clusterViews([files], new Map([[files.node, status]]))[0]!))
     let behind: NodeFiles | undefined
     const isWhole = async () => {
       const silent = this.started.find(({ running, frozen }) => !running && !frozen)
       if (silent !== undefined) throw silent.startFailure()
       // Asking all nodes would take much processor time from the one that catches up.
-      if (behind !== undefined && !hasCaughtUp(await readStatus(behind))) return false
+      if (behind !== undefined && !isReady(behind, await readStatus(behind))) return false
       const statuses = await this.statuses()
-      behind = this.started.find(({ files }) => !hasCaughtUp(statuses.get(files.node)))?.files
+      behind = this.started.findLast(({ files }) => !isReady(files, statuses.get(files.node) ?? null))?.files
       return behind === undefined && clusterViews(this.files.nodes, statuses).every((view) => this.#hasStandby(view))
     }
     await waitFor(what, boundMs, isWhole, STATUS_POLL_MS).catch((error: unknown) => {
