@@ -44,11 +44,16 @@ async function workerPlugins() {
   return [cloudflareTest({ wrangler: { configPath: './wrangler.toml' }, miniflare: { bindings } })]
 }
 
-/** In a fresh clone, vitest starts the largest files first. The scenarios are a small file, and would keep one core busy at the end. */
-class ScenariosFirst extends BaseSequencer {
+/**
+ * In a fresh clone, vitest starts the largest files first. The tests in workerd and the scenarios take long, and would keep one core busy at the end. The
+ * files of a project stay together, because they share a process only if they follow each other.
+ */
+const ORDER = ['/test/worker/', '/test/tidy/', '/test/scenario/', '']
+
+class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLong = ({ moduleId }: TestSpecification) => Number(moduleId.includes('/scenario/'))
-    return (await super.sort(files)).sort((a, b) => isLong(b) - isLong(a))
+    const place = ({ moduleId }: TestSpecification) => ORDER.findIndex((folder) => moduleId.includes(folder))
+    return (await super.sort(files)).sort((a, b) => place(a) - place(b))
   }
 }
 
@@ -63,7 +68,7 @@ export default defineConfig({
       reportOnFailure: true,
     },
     provide,
-    sequence: { sequencer: ScenariosFirst },
+    sequence: { sequencer: LongFirst },
     // An alarm may start a Durable Object while a file of the project `worker` ends. Vitest then reports that it cannot load the object's modules any more.
     onUnhandledError: ({ name, message }) =>
       name !== 'EnvironmentTeardownError' || !message.includes('Closing rpc while "resolve" was pending'),

@@ -5,7 +5,7 @@ import { interruptedBy } from './command.ts'
 import { checkFull } from './full/check.ts'
 import { lockMachine } from './lock.ts'
 import { runSections } from './run-sections.ts'
-import { FULL, LANDING, NPM_TEST, type Section, UNIT_MINUTES_MAX } from './sections.ts'
+import { FULL, joined, LANDING, NPM_TEST, type Section, UNIT_MINUTES_MAX } from './sections.ts'
 
 const [check, ...asked] = process.argv.slice(2)
 if (check === 'full')
@@ -25,7 +25,7 @@ async function checkSections(command: string, sections: readonly Section[]): Pro
   await lockMachine(command)
   const { BATON_NPM_SECONDS } = process.env
   return runSections(
-    sections.filter(({ name }) => asked.length === 0 || asked.includes(name)),
+    joined(sections.filter(({ name }) => asked.length === 0 || asked.includes(name))),
     BATON_NPM_SECONDS === undefined ? null : Number(BATON_NPM_SECONDS),
   )
 }

@@ -17,6 +17,8 @@ export interface Part {
 export interface Section extends Part {
   /** The time limit, without installations. It is meant for a hang, and leaves room for a busy machine. */
   readonly minutesMax: number
+  /** It has only files, which need no machine of their own. Such neighbours run in one call of vitest, whose start and end leave a core idle. */
+  readonly sharesCall?: true
 }
 
 /** The time limit of one unit of `.ci/full`. */
@@ -89,14 +91,15 @@ const BENCH = 'node test/bench/main.ts --without-dalek --only'
 const SOAK = 'node test/soak/main.ts --no-shrink'
 
 export const NPM_TEST: readonly Section[] = [
-  { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
+  { name: 'tidy', minutesMax: 5, sharesCall: true, files: files('tidy/**/*') },
   {
     name: 'unit',
     minutesMax: 10,
+    sharesCall: true,
     files: [...without(UNIT, HEAVY).filter((file) => findSlowMeans(file).length === 0), ...files('scenario/**/*')],
   },
   // Each of these files starts workerd or a network of processes, so only a few run here.
-  { name: 'worker', minutesMax: 5, files: files('worker/mastership', 'worker/directory') },
+  { name: 'worker', minutesMax: 5, sharesCall: true, files: files('worker/mastership', 'worker/directory') },
   { name: 'e2e', minutesMax: 5, files: files('e2e/operator-trouble') },
 ]
 
@@ -283,6 +286,17 @@ function fullParts(): readonly Part[] {
   ]
   const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }
   return [...named, faults]
+}
+
+/** Makes one section of those that share a call. */
+export function joined(sections: readonly Section[]): readonly Section[] {
+  const sharing = sections.filter(({ sharesCall }) => sharesCall)
+  const name = sharing.map((section) => section.name).join(', ')
+  const minutesMax = sharing.reduce((sum, section) => sum + section.minutesMax, 0)
+  return sections.flatMap((section) => {
+    if (section === sharing[0]) return { name, minutesMax, files: filesOf(sharing) }
+    return section.sharesCall ? [] : section
+  })
 }
 
 export function filesOf(sections: readonly Part[]): readonly string[] {
