@@ -89,8 +89,8 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     if (engine !== null) beside = await CometbftBeside.create(network.files, folder)
     const { clusters, sites, nodes } = size(network)
     print(`starting the control plane and ${nodes} nodes: ${clusters} clusters at ${sites} sites`)
-    const ordinaryLater = options.once === true && engine === null && cases[0]!.needsNoOrdinaryNodes === true
-    await Promise.race([network.start({ ordinaryLater }), ending.rejection])
+    const onlyStandbyOf = options.once === true && engine === null ? cases[0]!.onlyStandbyOf : undefined
+    await Promise.race([network.start({ onlyStandbyOf }), ending.rejection])
     if (beside !== null) {
       print('the network is up; waiting until every cluster votes on the CometBFT chain')
       await Promise.race([beside.start(), ending.rejection])
@@ -98,7 +98,7 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     const startMs = nowMs() - began
     print(`up after ${(startMs / 1000).toFixed(1)} s; control plane ${network.authorityUrl}`)
     if (network.started.length < nodes)
-      print(`${nodes - network.started.length} ordinary nodes start after the first failover`)
+      print(`${nodes - network.started.length} further nodes start after the first failover`)
     const isUsersInput = options.input !== undefined
     load = await loadOf(network, folder, input)
     if (options.once) {

@@ -259,13 +259,15 @@ export class DemoNetwork {
   }
 
   /**
-   * Resolves when every node is up and every cluster has a master and a standby. `ordinaryLater` leaves out the third node of each cluster, unless it
-   * is an arbiter node.
+   * Resolves when every node is up and every cluster has a master and a standby.
+   * @param onlyStandbyOf starts only founders, arbiter nodes and the standby of this cluster, and leaves the others to `startRest`
    */
-  async start({ ownAuthority = true, ordinaryLater = false } = {}): Promise<void> {
+  async start({ ownAuthority = true, onlyStandbyOf = undefined as string | undefined } = {}): Promise<void> {
     this.#unstarted = this.files.genesis.clusters
-      .filter(({ arbiter }) => ordinaryLater && arbiter === undefined)
-      .flatMap(({ cluster }) => this.nodes.filter(({ files }) => files.cluster === cluster).slice(2))
+      .filter(({ arbiter }) => onlyStandbyOf !== undefined && arbiter === undefined)
+      .flatMap(({ cluster }) =>
+        this.nodes.filter(({ files }) => files.cluster === cluster).slice(cluster === onlyStandbyOf ? 2 : 1),
+      )
     this.#watchdog.start(this.#options.isTemporary ? this.#options.folder : undefined)
     this.#machine.start()
     // Arbiter nodes found their registry while the others start.
@@ -462,9 +464,10 @@ export class DemoNetwork {
   }
 
   /** Requires a standby at another site than the master, so that the loss of one site cannot take both. */
-  #hasStandby({ master, syncSet }: ClusterView): boolean {
+  #hasStandby({ cluster, master, syncSet }: ClusterView): boolean {
     const sites = syncSet.map((node) => this.files.nodes.find((files) => files.node === node)?.site)
-    return master !== null && new Set(sites).size >= Math.min(2, this.#options.nodesPerCluster)
+    const { length } = this.started.filter(({ files }) => files.cluster === cluster)
+    return master !== null && new Set(sites).size >= Math.min(2, this.#options.nodesPerCluster, length)
   }
 
   /** A killed node leaves the process of its engine behind. */

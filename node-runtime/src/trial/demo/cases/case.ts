@@ -25,8 +25,8 @@ export interface DemoCase {
   readonly when: 'load' | 'end'
   /** Clusters that must be their own arbiter in this case (MJ1). */
   readonly majorities?: readonly string[]
-  /** As the first case, it begins before the ordinary nodes start, so that the user soon sees a failover. */
-  readonly needsNoOrdinaryNodes?: true
+  /** As the first case, it needs a standby only in this cluster. The other followers start after it, so that the user soon sees a failover. */
+  readonly onlyStandbyOf?: string
   /** The case cuts `network.siteLink`. */
   readonly cutsSiteLink?: true
   /** The members that only dial in this case, and their relays. */

@@ -15,19 +15,20 @@ import { loseRelay } from '../lose-relay.ts'
 import type { DemoCase } from './case.ts'
 import { underLoad } from './under-load.ts'
 
+/** Its master is at site Y. After its case it is at X, so that `site-lost` then takes three of four masters. */
+const FIRST_TO_FAIL = 'c3'
+
 export const masterKilled: DemoCase = {
   name: 'master-killed',
   summary: 'kill -9 of one master under load; it restarts, rejoins and catches up',
   response: 'promoted the standby',
   kind: 'default',
   when: 'load',
-  needsNoOrdinaryNodes: true,
+  onlyStandbyOf: FIRST_TO_FAIL,
   async run({ network, load, tell }) {
-    // Its master is at site Y. After this case it is at X, so that `site-lost` then takes three of four masters.
-    const cluster = 'c3'
     await network.whole()
     await underLoad(load)
-    return killMaster(network, cluster, tell)
+    return killMaster(network, FIRST_TO_FAIL, tell)
   },
 }
 
