@@ -3,10 +3,11 @@
  * the votes that receivers have logged. It shares only codecs with the nodes.
  */
 import { createReadStream } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { NodeFiles } from '../../../operator/network/init.ts'
-import type { Promised } from './evidence.ts'
+import type { ChainCopy, Promised } from './evidence.ts'
 import { voteVerifier, withChanges } from './holders.ts'
 import { judge } from './judge.ts'
 import { type DatabaseCopy, readDatabase } from './read-database.ts'
@@ -36,22 +37,25 @@ export async function check(subject: Subject) {
     const read = async () => readDatabase(node, dataFolder)
     databases.push(await read().catch(tell(`the database of ${node} cannot be read`)))
   }
-  // A node verifies each block that it serves, so the nodes work side by side.
-  const copies = await Promise.all(
-    subject.nodes.map(async ({ node, apiAddress, dataFolder }, at) => {
-      let isRunning = true
-      const http = await readHttp(node, apiAddress).catch((error) => {
-        isRunning = error instanceof AnsweredError
+  const chains: (ChainCopy | undefined)[] = []
+  const silent = new Set<string>()
+  const waiting = subject.nodes.entries()
+  const readEach = async () => {
+    for (const [at, { node, apiAddress }] of waiting) {
+      chains[at] = await readHttp(node, apiAddress).catch((error) => {
+        if (!(error instanceof AnsweredError)) silent.add(node)
         return tell(`${node} does not serve its chain`)(error)
       })
-      const journal = await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`))
-      const database = databases[at]
-      return { http, journal, database: database && { ...database, settled: isRunning } }
-    }),
-  )
-  const served = copies.flatMap(({ http }) => http ?? [])
-  const stored = copies.flatMap(({ database }) => database ?? [])
-  const votes = copies.flatMap(({ journal }) => journal ?? [])
+    }
+  }
+  // A node verifies each block that it serves. More of them at a time than cores would make answers and heartbeats late.
+  await Promise.all(Array.from({ length: availableParallelism() }, readEach))
+  const journals = []
+  for (const { node, dataFolder } of subject.nodes)
+    journals.push(await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`)))
+  const served = chains.flatMap((chain) => chain ?? [])
+  const stored = databases.flatMap((copy) => (copy ? { ...copy, settled: !silent.has(copy.node) } : []))
+  const votes = journals.flatMap((journal) => journal ?? [])
   // The only member of a network sends its votes to nobody.
   if (votes.length === 0 && new Set(subject.nodes.map(({ cluster }) => cluster)).size > 1)
     missing.push('no node has logged a vote')
