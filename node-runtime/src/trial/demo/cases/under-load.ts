@@ -14,7 +14,8 @@ export async function moreAnswers(load: Load, count: number): Promise<void> {
   // A slow machine needs long for all of them, so the time limit is for each answer.
   for (let had = load.acknowledged.length; had < enough && !load.held; had = load.acknowledged.length) {
     await waitFor('answers to clients', BOUND_MS, () => {
-      if (load.acknowledged.length + load.inFlight < enough) load.waves.burst(1)
+      const missing = enough - load.acknowledged.length - load.inFlight
+      if (missing > 0) load.waves.burst(1, missing)
       return load.acknowledged.length > had || load.held
     })
   }

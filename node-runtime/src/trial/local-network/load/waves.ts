@@ -2,7 +2,8 @@ const WAVE = { least: 4, most: 64 }
 /** A wave that is answered sooner is followed by one of twice its size, and any other by one of half its size. */
 const QUICK_MS = 350
 const REST_FACTOR = 5
-const REST_MS_MAX = 4_000
+/** It must not cut the rests of a slow machine, whose waves take two or three seconds. */
+const REST_MS_MAX = 15_000
 
 export class Waves {
   #size = WAVE.least
@@ -10,11 +11,16 @@ export class Waves {
   #unanswered = 0
   #beganAt = 0
   #burstLeft = 0
+  #askedSize = 0
   #answered: () => void = () => undefined
   endRest: () => void = () => undefined
 
-  /** At least so many waves follow as quickly as the network and the limit allow. */
-  burst(waves: number): void {
+  /**
+   * At least so many waves follow as quickly as the network and the limit allow.
+   * @param wanted transactions that the caller waits for. The next wave has up to half of the largest size, because a block costs more than its transactions.
+   */
+  burst(waves: number, wanted = 0): void {
+    this.#askedSize = Math.min(wanted, WAVE.most / 2)
     this.#burstLeft = Math.max(this.#burstLeft, waves)
     this.endRest()
   }
@@ -51,7 +57,9 @@ export class Waves {
     if (this.#burstLeft === 0) await this.#rest(Math.min(REST_FACTOR * tookMs, restMsMax))
     while (performance.now() < allowedAt) await this.#rest(Math.ceil(allowedAt - performance.now()))
     this.#burstLeft = Math.max(0, this.#burstLeft - 1)
-    this.#size = tookMs < QUICK_MS ? Math.min(2 * this.#size, WAVE.most) : Math.max(this.#size / 2, WAVE.least)
+    const fitting = tookMs < QUICK_MS ? Math.min(2 * this.#size, WAVE.most) : Math.ceil(this.#size / 2)
+    this.#size = Math.max(fitting, this.#askedSize, WAVE.least)
+    this.#askedSize = 0
     this.#left = this.#size
   }
 
