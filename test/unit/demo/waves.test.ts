@@ -34,6 +34,25 @@ test('a slow network gets small waves, and is left alone most of the time', asyn
   expect(busyShare).toBeLessThan(0.2)
 })
 
+test('a very slow network is left alone most of the time too', async () => {
+  expect((await against(2_500)).busyShare).toBeLessThan(0.25)
+})
+
+test('a caller that waits for many answers gets them in one large wave, however slow the network is', async () => {
+  const waves = new Waves()
+  const submit = async (count: number) => {
+    for (let at = 0; at < count; at++) {
+      await waves.next(Number.POSITIVE_INFINITY)
+      waves.started()
+    }
+  }
+  await submit(4)
+  for (let at = 0; at < 4; at++) waves.answered()
+  waves.burst(1, 100)
+  await submit(32)
+  expect(waves.unanswered).toBe(32)
+})
+
 test('during a burst, transactions are in flight all the time', async () => {
   expect((await against(700, 100)).busyShare).toBeGreaterThanOrEqual(1)
 })
