@@ -162,10 +162,8 @@ function recoveryOf(registry: Created, { grant, syncSet }: Best): Recovery | nul
   // Any of these logs may have seemed short to the earlier registry, so none ends the recovery alone.
   if (mark.syncSet.length + (mark.short?.length ?? 0) > 1) return { lastClean: { ...mark, needsAll: true } }
   // No other log could correct the only one. Views are not signed, so all that have the mark must call it complete.
-  const marksOf = (nodes?: readonly NodeId[]) =>
-    viewsOf(registry, nodes).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
-  const isComplete = (node: NodeId) =>
-    marksOf([...syncSet, node]).length > 0 && marksOf().every((seen) => seen.syncSet.includes(node))
+  const seen = viewsOf(registry).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
+  const isComplete = (node: NodeId) => seen.length > 0 && seen.every((one) => one.syncSet.includes(node))
   return { lastClean: { token: mark.token, syncSet: mark.syncSet.filter(isComplete) } }
 }
 
