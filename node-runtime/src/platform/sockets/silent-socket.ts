@@ -28,7 +28,11 @@ export function watchSilence(socket: Socket, { silentMs, ping, awaited, onSilent
   let lastSign = signOfLife()
   let looks = 0
   let quietLooks = 0
-  const lookLater = () => setTimeout(look, (typeof silentMs === 'number' ? silentMs : silentMs()) / LOOKS).unref()
+  /** Waking the process costs more than a look, so sockets with the same limit share their moments. */
+  function lookLater(round: (pauses: number) => number): void {
+    const [now, pauseMs] = [performance.now(), (typeof silentMs === 'number' ? silentMs : silentMs()) / LOOKS]
+    setTimeout(look, Math.ceil(round(now / pauseMs + 1) * pauseMs) - Math.floor(now)).unref()
+  }
   function look(): void {
     if (socket.destroyed) return
     const sign = signOfLife()
@@ -36,9 +40,9 @@ export function watchSilence(socket: Socket, { silentMs, ping, awaited, onSilent
     lastSign = sign
     if (quietLooks >= LOOKS) onSilent()
     else {
-      lookLater()
+      lookLater(Math.round)
       if (++looks % LOOKS_PER_PING === 0) ping?.(quietLooks >= LOOKS_PER_PING)
     }
   }
-  lookLater()
+  lookLater(Math.ceil)
 }
