@@ -41,7 +41,7 @@ test('[GU2, NW3, NW5, RG1, RG6, RC3, EL8, ID3, MJ1] the whole scripted run: faul
   const [planned] = report.switches.filter((s) => s.case === 'planned')
   expect(planned).toMatchObject({ failedRequests: 0 })
   expect(planned!.missedBlocks).toBeLessThanOrEqual(GAP_BLOCKS_MAX)
-  expect(report.requestsDuring.planned!.ended).toBeGreaterThan(100)
+  expect(report.requestsDuring.planned!.ended).toBeGreaterThan(report.nodes)
   // The same counter sees the requests to nodes of a lost site, so a zero elsewhere means that there were no failures.
   expect(report.requestsDuring['site-lost']!.failed).toBeGreaterThan(0)
 

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import type { Action } from '@baton/shared/core/chain/types'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CASES, selectCases } from '../../../node-runtime/src/trial/demo/cases/index.ts'
@@ -66,6 +67,21 @@ test('the lines before the reserve trickle, and a new pace ends the pause', asyn
   load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 0 })
   await done
   expect(load.acknowledged).toHaveLength(1_000)
+})
+
+test('a case can wait for a request that hangs, however many later ones are answered', async () => {
+  const actions = [1, 2, 3].map((at) => ({ kind: 'put', key: `k${at}`, value: '' }) as Action)
+  const input = { count: actions.length, actions: () => Readable.from(actions) }
+  const hanging = Promise.withResolvers<never>()
+  const receipt = { ok: true, id: 'a', height: 1, index: 0 } as never
+  const submit = async (action: Action) => (action === actions[0] ? hanging.promise : receipt)
+  const load = new Load(input, submit, { inFlightMax: 3, journalFile: join(folder, 'hanging.jsonl') })
+  const done = load.run()
+  await untilTrue('the later answers', () => load.acknowledged.length === 2)
+  const failuresAtEnd = load.openEnded().then(() => load.failures.length)
+  setImmediate(() => hanging.reject(new Error('it took too long')))
+  expect(await failuresAtEnd).toBe(1)
+  await done
 })
 
 test('without a name, all default cases run in this order', () => {

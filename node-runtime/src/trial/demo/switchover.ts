@@ -12,8 +12,6 @@ import type { Tell } from './faults.ts'
 import type { Fault } from './figures.ts'
 
 const TOKEN_MS = 600_000
-/** Answers to wait for after the network is whole. A request that the switch has affected has failed by then. */
-const ANSWERS_AFTER = 100
 
 export interface AskedSwitchover {
   /** The mastership that the switchover ends. */
@@ -44,7 +42,7 @@ export async function askSwitchover(network: DemoNetwork, cluster: string): Prom
   }
 }
 
-/** Switches a cluster to another master. The case ends when clients get answers as before, so that all affected requests are counted. */
+/** Switches a cluster to another master. The case ends when every request of that time has ended, so that one which hangs is counted too. */
 export async function switchOver(network: DemoNetwork, load: Load, cluster: string, tell: Tell): Promise<Fault> {
   const before = await network.master(cluster)
   tell(
@@ -54,6 +52,8 @@ export async function switchOver(network: DemoNetwork, load: Load, cluster: stri
   await network.switched([ending])
   tell(`${(await network.master(cluster)).node.files.node} is master of ${cluster}; the old master is a follower`)
   await network.whole()
-  await moreAnswers(load, ANSWERS_AFTER)
+  // The client asks the nodes in turn.
+  await moreAnswers(load, network.nodes.length)
+  await load.openEnded()
   return { case: 'planned', atMs, healedAtMs: nowMs(), lostMasters: [ending], planned: true }
 }

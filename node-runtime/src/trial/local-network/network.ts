@@ -1,7 +1,6 @@
 /** A whole network on this machine: the control plane and each node run as separate processes, on free ports. */
 
 import { readFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { messageOf } from '@baton/shared/base/errors'
 import type { ClusterId } from '@baton/shared/base/ids'
@@ -39,6 +38,7 @@ import {
   STATUS_POLL_MS,
   type Statuses,
 } from './node-status.ts'
+import { perCore } from './per-core.ts'
 import { SiteLink } from './site-link.ts'
 import type { ClusterEpoch } from './timeline.ts'
 import { Timeline } from './timeline.ts'
@@ -335,17 +335,12 @@ export class DemoNetwork {
     return { woken: frozen.length, started: dead.length }
   }
 
-  /** Starts as many nodes at a time as there are cores: a start needs processor time that other nodes need to vote. */
-  async restart(dead: readonly NodeProcess[]): Promise<void> {
-    const waiting = dead.values()
-    const startEach = async () => {
-      for (const node of waiting) {
-        if (this.#stopped) return
-        node.start()
-        await this.answers(node)
-      }
-    }
-    await Promise.all(Array.from({ length: availableParallelism() }, startEach))
+  restart(dead: readonly NodeProcess[]): Promise<void> {
+    return perCore(dead, async (node) => {
+      if (this.#stopped) return
+      node.start()
+      await this.answers(node)
+    })
   }
 
   /** Waits until a node that was started answers. */

@@ -3,10 +3,10 @@
  * the votes that receivers have logged. It shares only codecs with the nodes.
  */
 import { createReadStream } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { NodeFiles } from '../../../operator/network/init.ts'
+import { perCore } from '../per-core.ts'
 import type { ChainCopy, Promised } from './evidence.ts'
 import { voteVerifier, withChanges } from './holders.ts'
 import { judge } from './judge.ts'
@@ -39,17 +39,13 @@ export async function check(subject: Subject) {
   }
   const chains: (ChainCopy | undefined)[] = []
   const silent = new Set<string>()
-  const waiting = subject.nodes.entries()
-  const readEach = async () => {
-    for (const [at, { node, apiAddress }] of waiting) {
-      chains[at] = await readHttp(node, apiAddress).catch((error) => {
-        if (!(error instanceof AnsweredError)) silent.add(node)
-        return tell(`${node} does not serve its chain`)(error)
-      })
-    }
-  }
-  // A node verifies each block that it serves. More of them at a time than cores would make answers and heartbeats late.
-  await Promise.all(Array.from({ length: availableParallelism() }, readEach))
+  // A node verifies each block that it serves.
+  await perCore(subject.nodes, async ({ node, apiAddress }, at) => {
+    chains[at] = await readHttp(node, apiAddress).catch((error) => {
+      if (!(error instanceof AnsweredError)) silent.add(node)
+      return tell(`${node} does not serve its chain`)(error)
+    })
+  })
   const journals = []
   for (const { node, dataFolder } of subject.nodes)
     journals.push(await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`)))

@@ -57,6 +57,7 @@ export class Load {
   readonly #submit: Submit
   readonly #dispatch: OrderedDispatch
   readonly #journal: WriteStream
+  readonly #open = new Set<Promise<void>>()
   #pace: Pace = { perSecond: Number.POSITIVE_INFINITY, reserve: 0 }
   #paceChanged: () => void = () => undefined
   #submitted = 0
@@ -116,11 +117,24 @@ export class Load {
       if (this.#stopped) break
       this.#submitted += 1
       this.waves.started()
-      await this.#dispatch.add(orderingKey(action), () => this.#one(action).then(() => this.waves.answered()))
+      await this.#dispatch.add(orderingKey(action), () => this.#start(action))
     }
     await this.#dispatch.drained()
     await new Promise<void>((resolve) => this.#journal.end(resolve))
     this.#done = true
+  }
+
+  /** Resolves when the transactions that have been sent so far are answered or have failed. */
+  async openEnded(): Promise<void> {
+    await Promise.all(this.#open)
+  }
+
+  async #start(action: Action): Promise<void> {
+    const ended = this.#one(action)
+    this.#open.add(ended)
+    await ended
+    this.#open.delete(ended)
+    this.waves.answered()
   }
 
   async #untilDue(): Promise<void> {
