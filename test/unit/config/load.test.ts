@@ -39,6 +39,15 @@ describe('a valid file', () => {
     expect(loaded.value.genesis).toEqual(GENESIS)
   })
 
+  it.each([
+    ['', 1],
+    ['from = 999999999999', 999_999_999_999],
+    ['from = "none"', Number.MAX_SAFE_INTEGER],
+  ])('[AR7] says from which block on the archive must be whole: %j', (line, from) => {
+    const parsed = parseConfig(`${GOOD}\n[archive]\nfolder = "archive"\n${line}\n`, join(path, 'baton.toml'))
+    expect(parsed).toMatchObject({ ok: true, value: { archive: { from } } })
+  })
+
   it('[CF1, CF3] may name an application module, relative to the file', () => {
     writeFileSync(join(path, 'mine.ts'), '')
     const parsed = parseConfig(`application = "./mine.ts"\n${GOOD}`, join(path, 'baton.toml'))

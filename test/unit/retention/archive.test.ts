@@ -10,6 +10,7 @@ import { firstBlock, readHistoryPlace } from '@baton/shared/core/chain/state/fir
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openHeader } from '../../../node-runtime/src/api/open-header.ts'
 import { trustWith } from '../../../node-runtime/src/client/proof-file.ts'
+import { ArchiveFile } from '../../../node-runtime/src/daemon/chain/archive/archive-file.ts'
 import { Archiver } from '../../../node-runtime/src/daemon/chain/archive/archiver.ts'
 import { keepArchive } from '../../../node-runtime/src/daemon/chain/archive/keep-archive.ts'
 import { accepted } from '../../../node-runtime/src/daemon/chain/snapshots/accepted.ts'
@@ -209,6 +210,19 @@ test('[AR1, RT6] a restored node counts the earlier files of its folder, down to
   for (const _ of [1, 2]) expect(await archiver.earlier(9 as Height)).toBeNull()
   expect(passedOver.mock.calls).toEqual([[expect.stringContaining('restore it from another copy')]])
   changeByte(blocksIn(folder)[0]!, 100)
+  expect(await archiver.earlier(9 as Height)).toBe(1)
+})
+
+test('[AR1, RT6] an earlier file that cannot be read is named, and counts when it can', SLOWLY, async () => {
+  const { network } = await changingChain(genesis)
+  const [folder, passedOver] = [freshFolder(), vi.fn()]
+  await archiveAll(portsOf(network, folder))
+  const [archiver, first] = [new Archiver(portsOf(network, folder, { passedOver })), blocksIn(folder)[0]!]
+  const opening = vi.spyOn(ArchiveFile, 'open')
+  onTestFinished(() => opening.mockRestore())
+  opening.mockRejectedValueOnce(Object.assign(new Error('i/o error'), { code: 'EIO' }))
+  expect(await archiver.earlier(9 as Height)).toBeNull()
+  expect(passedOver.mock.calls).toEqual([[expect.stringContaining(`${first} cannot be verified`)]])
   expect(await archiver.earlier(9 as Height)).toBe(1)
 })
 

@@ -151,8 +151,13 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
         folder: path,
         fileSize: size.refine((bytes) => bytes <= 2 ** 30, 'must be at most 1GiB').optional(),
         every: duration.optional(),
-        /** Earlier blocks that the folder lacks raise no alert. */
-        from: z.int('must be the height of a block').min(1, 'must be at least 1').default(1),
+        /** Earlier blocks that the folder lacks raise no alert. With `none`, all blocks are earlier. */
+        from: z
+          .preprocess(
+            (value) => (value === 'none' ? Number.MAX_SAFE_INTEGER : value),
+            z.int('must be the height of a block, or "none"').min(1, 'must be at least 1'),
+          )
+          .prefault(1),
       })
       .optional(),
     log: table({ level: oneOf(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') }),

@@ -17,6 +17,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { changeNotice } from '@baton/shared/trust/change-notice'
 import { type BookTrust, NoticeBook } from '@baton/shared/trust/notice-book'
+import { reasonOf } from '../../../platform/files/file-error.ts'
 import { ArchiveFile } from './archive-file.ts'
 import { ArchiveFolder, type ListedFile } from './archive-folder.ts'
 import { damagedFile, fileName, isDamagedFile, isMissing, shortGenesis } from './format.ts'
@@ -136,9 +137,14 @@ export class Archiver {
         return listed.from
       } catch (error) {
         // The node does not need this file, so no fault of it holds up the archive.
-        if (!isDamagedFile(error) || error.details.file !== listed.path) continue
-        this.#damaged.add(version)
-        this.#ports.passedOver(`${error.message}. This node lacks its blocks, so restore it from another copy`)
+        this.#ports.goesOn()
+        if (isMissing(error)) continue
+        if (isDamagedFile(error) && error.details.file === listed.path) this.#damaged.add(version)
+        this.#ports.passedOver(
+          isDamagedFile(error)
+            ? `${error.message}. This node lacks its blocks, so restore it from another copy`
+            : `${listed.path} cannot be verified, and does not count as a copy: ${reasonOf(error)}`,
+        )
       }
     }
     return null

@@ -35,7 +35,7 @@ const CHECK_MS = 5_000
 /** Earlier files can be many, so the thread rests for this multiple of the time that each has taken. */
 const EARLIER_REST = 4
 const EARLIER_PAUSES = { firstMs: CHECK_MS, mostMs: 300_000 }
-const TRUST_THE_TOOL = 'let it copy them instead, or set from = 999999999999 under [archive]'
+const TRUST_THE_TOOL = 'let it copy them instead, or set from = "none" under [archive]'
 const PAUSES = { firstMs: 1_000, mostMs: 30_000 }
 /** A network folder can hang without an error. */
 const SILENT_MS = 10_000
