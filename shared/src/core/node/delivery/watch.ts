@@ -104,7 +104,7 @@ function watchOf({ delivery: { watch }, guard: { token } }: NodeState): Watch {
 function notServing(master: NodeId): Fault {
   return {
     error: 'not-serving',
-    why: `the API of ${master} does not answer in its cluster: it hangs, or a firewall closes its port`,
+    why: `the API of ${master} does not answer in its cluster: it hangs or fails, or a firewall closes its port`,
   }
 }
 

@@ -150,7 +150,7 @@ function recoveryOf(registry: Created, { grant, syncSet }: Best): Recovery | nul
   const { recovered, view: own } = registry.restore?.shown.get(grant.node)?.memory ?? {}
   const newer = own ? [] : viewsOf(registry).filter((one) => view === null || isNewer(one, view))
   const unvouched = newer.flatMap((one) => restoredMark(one) ?? [])
-  if (unvouched.some((mark) => JSON.stringify(mark) !== JSON.stringify(restored))) return withoutLogs
+  if (unvouched.some((mark) => restored === null || !sameMark(mark, restored))) return withoutLogs
   if (restored) return { lastClean: restored }
   if (recovered && sameToken(recovered, grant)) return null
   if (isRecorded) return registry.recovery
@@ -165,6 +165,11 @@ function recoveryOf(registry: Created, { grant, syncSet }: Best): Recovery | nul
   const seen = viewsOf(registry).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
   const isComplete = (node: NodeId) => seen.length > 0 && seen.every((one) => one.syncSet.includes(node))
   return { lastClean: { token: mark.token, syncSet: mark.syncSet.filter(isComplete) } }
+}
+
+function sameMark(a: LastClean, b: LastClean): boolean {
+  const logsOf = ({ syncSet, short = [], needsAll = false }: LastClean) => JSON.stringify([syncSet, short, needsAll])
+  return sameToken(a.token, b.token) && logsOf(a) === logsOf(b)
 }
 
 /** If an earlier restore has ended without this grant, the sync set of that restore has all votes. */
