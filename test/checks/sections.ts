@@ -17,7 +17,7 @@ export interface Part {
 export interface Section extends Part {
   /** The time limit, without installations. It is meant for a hang, and leaves room for a busy machine. */
   readonly minutesMax: number
-  /** It has only files, which need no machine of their own. Such neighbours run in one call of vitest, whose start and end leave a core idle. */
+  /** It has only files, which need no machine of their own. Such sections run in one call of vitest, whose start and end leave a core idle. */
   readonly sharesCall?: true
 }
 
@@ -47,7 +47,7 @@ const RARE = files(
   'unit/cli/submit/one-transaction',
   'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
-  'unit/node/{first-start,lost-disks,named-blocks,narrow-links,planned-switchover,restart-times,twins}',
+  'unit/node/{first-start,lost-disks,named-blocks,narrow-links,old-disks,planned-switchover,restart-times,twins}',
   'unit/released/released-retention',
   'unit/retention/archive-commands',
   'worker/adversary/**/*',
@@ -114,10 +114,11 @@ export const LANDING: readonly Section[] = [
   {
     name: 'more-unit',
     minutesMax: 15,
+    sharesCall: true,
     needs: ['strace', 'softhsm', 'opensc'],
     files: without(UNIT, filesOf(NPM_TEST)),
   },
-  { name: 'more-worker', minutesMax: 10, files: without(WORKER, filesOf(NPM_TEST)) },
+  { name: 'more-worker', minutesMax: 10, sharesCall: true, files: without(WORKER, filesOf(NPM_TEST)) },
   {
     name: 'verifier',
     minutesMax: 8,
@@ -128,7 +129,7 @@ export const LANDING: readonly Section[] = [
   { name: 'more-e2e', minutesMax: 15, needs: ['cargo', 'strace'], files: without(E2E, filesOf(NPM_TEST)) },
   { name: 'shellcheck', minutesMax: 2, needs: ['shellcheck'], commands: [`shellcheck ${SCRIPTS.join(' ')}`] },
   { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
-  { name: 'traces', minutesMax: 5, files: files('model/*') },
+  { name: 'traces', minutesMax: 5, sharesCall: true, files: files('model/*') },
   { name: 'rolling-upgrade', minutesMax: 12, files: long('rolling-upgrade*') },
   { name: 'short-soak', minutesMax: 8, needs: ['iproute2'], commands: [`${SOAK} test/soak/scripts/short.txt`] },
   { name: 'cometbft', minutesMax: 6, needs: ['cometbft-0.38'], files: long('cometbft-lock') },
@@ -293,8 +294,9 @@ export function joined(sections: readonly Section[]): readonly Section[] {
   const sharing = sections.filter(({ sharesCall }) => sharesCall)
   const name = sharing.map((section) => section.name).join(', ')
   const minutesMax = sharing.reduce((sum, section) => sum + section.minutesMax, 0)
+  const needs = sharing.flatMap((section) => section.needs ?? [])
   return sections.flatMap((section) => {
-    if (section === sharing[0]) return { name, minutesMax, files: filesOf(sharing) }
+    if (section === sharing[0]) return { name, minutesMax, needs, files: filesOf(sharing) }
     return section.sharesCall ? [] : section
   })
 }

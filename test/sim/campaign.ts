@@ -24,6 +24,8 @@ export interface Campaign {
 
 /** Only the first failing seeds are shrunk, because it takes long. */
 const SHRUNK_MAX = 3
+/** An entry has its own spec, which its seed alone does not draw. */
+const ONLY_CORPUS = 'npm run sim -- --seeds 0'
 
 export async function runCampaign(campaign: Campaign): Promise<Report> {
   const { first, hours, jobs, overrides, command } = campaign
@@ -47,7 +49,8 @@ export async function runCampaign(campaign: Campaign): Promise<Report> {
     const violations: Violation[] = []
     for (const failed of totals.failed) {
       const small = violations.length >= SHRUNK_MAX || fromCorpus.has(failed.seed)
-      violations.push(await explain(failed, overrides, pool, small))
+      const violation = await explain(failed, overrides, pool, small)
+      violations.push(fromCorpus.has(failed.seed) ? { ...violation, replay: ONLY_CORPUS } : violation)
     }
     return totals.report({ command, commit: commitHash(), first, corpus: corpus.length, jobs, violations })
   } finally {
