@@ -28,10 +28,14 @@ export function watchSilence(socket: Socket, { silentMs, ping, awaited, onSilent
   let lastSign = signOfLife()
   let looks = 0
   let quietLooks = 0
-  /** Waking the process costs more than a look, so sockets with the same limit share their moments. */
-  function lookLater(round: (pauses: number) => number): void {
-    const [now, pauseMs] = [performance.now(), (typeof silentMs === 'number' ? silentMs : silentMs()) / LOOKS]
-    setTimeout(look, Math.ceil(round(now / pauseMs + 1) * pauseMs) - Math.floor(now)).unref()
+  let signAt = 0
+  /** Waking the process costs more than a look, so sockets with the same limit share their moments. That shortens pauses, and the last one makes up for it. */
+  function lookLater(): void {
+    const [now, limitMs] = [performance.now(), typeof silentMs === 'number' ? silentMs : silentMs()]
+    if (quietLooks === 0) signAt = now
+    const sharedAt = (Math.round((now * LOOKS) / limitMs + 1) * limitMs) / LOOKS
+    const at = quietLooks === LOOKS - 1 ? Math.max(sharedAt, signAt + limitMs) : sharedAt
+    setTimeout(look, Math.ceil(at) - Math.floor(now)).unref()
   }
   function look(): void {
     if (socket.destroyed) return
@@ -40,9 +44,9 @@ export function watchSilence(socket: Socket, { silentMs, ping, awaited, onSilent
     lastSign = sign
     if (quietLooks >= LOOKS) onSilent()
     else {
-      lookLater(Math.round)
+      lookLater()
       if (++looks % LOOKS_PER_PING === 0) ping?.(quietLooks >= LOOKS_PER_PING)
     }
   }
-  lookLater(Math.ceil)
+  lookLater()
 }
