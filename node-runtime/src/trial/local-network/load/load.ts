@@ -100,13 +100,13 @@ export class Load {
 
   setPace(pace: Pace): void {
     this.#pace = pace
-    this.waves.endRest()
+    this.waves.burst(1)
     this.#paceChanged()
   }
 
   stop(): void {
     this.#stopped = true
-    this.waves.endRest()
+    this.waves.burst(1)
     this.#paceChanged()
   }
 

@@ -13,7 +13,7 @@ export class Waves {
   #burstLeft = 0
   #askedSize = 0
   #answered: () => void = () => undefined
-  endRest: () => void = () => undefined
+  #endRest: () => void = () => undefined
 
   /**
    * At least so many waves follow as quickly as the network and the limit allow.
@@ -22,7 +22,7 @@ export class Waves {
   burst(waves: number, wanted = 0): void {
     this.#askedSize = Math.min(wanted, WAVE.most / 2)
     this.#burstLeft = Math.max(this.#burstLeft, waves)
-    this.endRest()
+    this.#endRest()
   }
 
   /** Also those that wait for an earlier transaction with the same key. */
@@ -65,7 +65,7 @@ export class Waves {
 
   #rest(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      this.endRest = () => {
+      this.#endRest = () => {
         clearTimeout(timer)
         resolve()
       }
