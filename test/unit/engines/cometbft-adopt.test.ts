@@ -171,6 +171,9 @@ test.each(['c1-n2', 'joined'])(
     mkdirSync(join(path, 'data'))
     writeAddresses(join(path, 'data'), { statements: [statement], routes: [] })
     await expect(release({ ...options, signedUpTo: '5' })).rejects.toThrow(`could sign (${node} at ${address})`)
+    // Only for a node that has left does the word of the operator outweigh an open port.
+    const fenced = release({ ...options, signedUpTo: '5', fenced: [node] }).then(() => 'released', String)
+    expect((await fenced).includes('still runs')).toBe(node === 'c1-n2')
   },
 )
 

@@ -90,8 +90,11 @@ export class SignedAddresses {
   /** Call it every few seconds. */
   look(): void {
     const { links } = this.#node
-    for (const [name, signed] of this.#newest)
-      if (signed !== this.#own && !this.#counts(signed)) this.#newest.delete(name)
+    for (const [name, signed] of this.#newest) {
+      if (signed === this.#own || this.#counts(signed)) continue
+      this.#newest.delete(name)
+      this.#hasNews = true
+    }
     // A copy of this node has signed another address, or this node did when its clock was ahead.
     if (this.#newest.get(nameOf(this.#node.config)) !== this.#own) void this.sign(this.#own!.said.certificate)
     const open = links().open()

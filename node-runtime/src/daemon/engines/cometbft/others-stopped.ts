@@ -31,10 +31,16 @@ export async function checkOthersStopped(config: NodeConfig, fenced: readonly st
       found: address === undefined ? null : await probeAddress(address, PROBE_MS),
     })),
   )
-  const running = probed.filter(({ found }) => found === 'open').map(({ node, address }) => `${node} at ${address}`)
+  // Another program may have taken the address of a node that has left.
+  const running = probed.filter(
+    ({ node, found }) => found === 'open' && (nodes.includes(node) || !fenced.includes(node)),
+  )
   if (running.length > 0) {
-    const remedy = 'stop every node and disable its service, then repeat the command'
-    throw refusal(`the cluster still runs, and could sign (${running.join(', ')})`, remedy)
+    const where = running.map(({ node, address }) => `${node} at ${address}`).join(', ')
+    const left = running.flatMap(({ node }) => (nodes.includes(node) ? [] : node))
+    const orFence = `. If ${left.join(', ')} is switched off for good, and another program has its address, add --fenced ${[...fenced, ...left].join(',')}`
+    const remedy = `stop every node and disable its service, then repeat the command${left.length > 0 ? orFence : ''}`
+    throw refusal(`the cluster still runs, and could sign (${where})`, remedy)
   }
   // A signed address outlasts its node, so its silence counts only for a node of the list.
   const unknown = probed.filter(
