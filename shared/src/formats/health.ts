@@ -29,6 +29,8 @@ type AlertCause =
   | 'frozen-by-operator'
   /** Of `slow-node`: short faults have repeated. */
   | 'recurs'
+  /** AR7, of `archive-stuck`: files leave a folder that works. */
+  | 'files-vanish'
   /** Of `engine-behind`. */
   | EngineCause
 

@@ -67,6 +67,8 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
       return remedy([act('fix-engine', [node], 'its log, its configuration and its database')])
     case 'engine-stopped':
       return remedy([runOn(node, 'baton cometbft start --config baton.toml')])
+    case 'files-vanish':
+      return remedy([decide('storage/archives.md#faults-of-an-archive', [node])])
     case 'recurs':
       return remedy([], [act('fix-host', [node]), act('fix-network', [node])])
     case 'refused':

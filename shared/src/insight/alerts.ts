@@ -386,7 +386,7 @@ const TABLE = {
     setting: 'archive.folder',
     explains: ['disk-full', 'disk-fills', 'retention-stuck'],
     meaning:
-      'The [archive](storage/archives.md) folder is missing, full, read-only or silent, or a stored block is damaged.',
+      'The [archive](storage/archives.md) folder is missing, full, read-only or silent, its files vanish, or a stored block is damaged.',
     remedy: 'The message says which. Act before the disk of the node is full.',
   },
   'retention-stuck': {

@@ -12,7 +12,7 @@ function column(name: 'sentence' | 'note') {
 const acts: Record<Act, (on: string, what: string) => string> = {
   start: (on) => `Start ${on || 'all its nodes. A new cluster has no master until its founder runs'}.`,
   stop: (on) => `Stop ${on}.`,
-  restart: (on) => `Restart ${on}; kill the process if it does not stop.`,
+  restart: (on) => `Restart ${on}${on.includes(', ') ? ', one at a time' : ''}; kill the process if it does not stop.`,
   'fix-network': (on) =>
     `Fix the network ${on === '' ? 'between the sites' : `of ${on}`}: links, firewalls and proxies.`,
   'start-control-plane': () => 'Bring the control plane back.',

@@ -55,6 +55,13 @@ test.each([
   expect(diagnosisLines(diagnose(overview)).join()).toContain(words)
 })
 
+test('[DG4] archive files that vanish are no fault of the mount', () => {
+  const health = [{ code: 'archive-stuck', why: 'why', cause: 'files-vanish' }]
+  const lines = diagnosisLines(diagnose(overviewOf({ 'c1-n2': { health } }))).join()
+  expect(lines).toContain('archives.md#faults-of-an-archive')
+  expect(lines).not.toContain('fix the mount')
+})
+
 test('[SG10] a cluster whose daemons catch up before the adoption is not called NOT VOTING', () => {
   const node = 'n1' as never
   const voting = votingOf([{ node, problem: 'it fetches blocks', cause: 'not-adopted', chain: null }], node)

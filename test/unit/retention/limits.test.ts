@@ -47,15 +47,20 @@ test('[LM10] a report of a drill that the heap cannot hold is refused before it 
   expect([status, stderr]).toEqual([65, expect.stringMatching(/too much for the memory.*--max-old-space-size=\d+/s)])
 })
 
-test('[RT1] config check says in words what keep = "6m" means', SLOWLY, async () => {
-  const cwd = freshFolder()
-  const made = await runBaton(
-    ['network', 'init', '--network', 'trade', '--out', 'trade', '--authority-url', 'http://127.0.0.1:8787'],
-    { cwd },
-  )
-  expect(made, made.stderr).toMatchObject({ status: 0 })
-  const file = join(cwd, 'trade/nodes/c1-n1/baton.toml')
-  appendFileSync(file, '\n[history]\nkeep = "6m"\n')
-  const { stdout, stderr } = await runBaton(['config', 'check', file])
-  expect(stdout + stderr).toMatch(/history\.keep is only 6 min.*six months are "180d"/)
-})
+test(
+  '[RT1] config check says in words what keep = "6m" means, and that the disk of an archive is missing',
+  SLOWLY,
+  async () => {
+    const cwd = freshFolder()
+    const made = await runBaton(
+      ['network', 'init', '--network', 'trade', '--out', 'trade', '--authority-url', 'http://127.0.0.1:8787'],
+      { cwd },
+    )
+    expect(made, made.stderr).toMatchObject({ status: 0 })
+    const file = join(cwd, 'trade/nodes/c1-n1/baton.toml')
+    appendFileSync(file, '\n[history]\nkeep = "6m"\n[archive]\nfolder = "unmounted/archive"\n')
+    const { stdout, stderr } = await runBaton(['config', 'check', file])
+    expect(stdout + stderr).toMatch(/history\.keep is only 6 min.*six months are "180d"/)
+    expect(stdout + stderr).toMatch(/there is no .*unmounted, so the node cannot archive/)
+  },
+)

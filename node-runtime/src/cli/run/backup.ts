@@ -12,6 +12,7 @@ import {
   type BackupNote,
   readBackupNote,
   SERIES_FILE,
+  seriesFolder,
 } from '../../daemon/chain/retention/backup-note.ts'
 import { configBeforeStart } from '../../daemon/load-config.ts'
 import { MANIFEST_FILE } from '../../operator/backup/data-folder.ts'
@@ -58,7 +59,7 @@ export async function backup(data: string | undefined, options: BackupOptions): 
           kept: undefined,
         }
       : await addToSeries(seriesOf(config as NodeConfig, options.out, keep), (out) => {
-          tellNode(dataFolder, SERIES_FILE, resolve(options.out))
+          noteSeries(dataFolder, resolve(options.out))
           return take(out)
         })
   await leaveNote(dataFolder, maxAgeMs, taken)
@@ -129,6 +130,14 @@ async function leaveNote(dataFolder: string, given: number | undefined, taken: M
     height: taken?.height ?? null,
   }
   tellNode(dataFolder, BACKUP_NOTE_FILE, JSON.stringify(note))
+}
+
+/** RT11: the node knows one series. */
+function noteSeries(dataFolder: string, folder: string): void {
+  const before = seriesFolder(dataFolder) ?? folder
+  if (before !== folder)
+    process.stderr.write(`warning: the node now looks for its backups in ${folder}, and no longer in ${before}\n`)
+  tellNode(dataFolder, SERIES_FILE, folder)
 }
 
 function tellNode(dataFolder: string, file: string, line: string): void {

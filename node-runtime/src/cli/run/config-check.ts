@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { isoDate } from '@baton/shared/base/iso-date'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { lacksFirstModule, NodeApplications } from '../../daemon/chain/application/node-applications.ts'
@@ -132,6 +133,9 @@ function hostWarnings(config: NodeConfig): readonly string[] {
       : null,
     locked && `this user cannot write the data folder ${dataFolder}: ${locked}`,
     closed && `this user cannot write the archive folder ${archive?.folder}: ${closed}`,
+    archive && !existsSync(dirname(archive.folder))
+      ? `there is no ${dirname(archive.folder)}, so the node cannot archive: make that folder, or mount its disk`
+      : null,
     history.from === undefined || existsSync(history.from) ? null : `there is no archive in ${history.from}`,
     late && `clients will refuse ${certificate}: ${late}`,
   ].filter((warning) => warning !== null)

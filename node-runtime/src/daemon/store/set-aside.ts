@@ -45,7 +45,9 @@ export function requireRoomAside(folder: string): void {
 /** @throws BatonError BAD_REQUEST when there is neither a database nor a journal, or no room for them, DATA_FOLDER_IN_USE while the node runs */
 export function lockForAside(folder: string): FolderLock {
   if (!DATABASE_FILES.some((file) => existsSync(join(folder, file)))) {
-    throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`)
+    throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`, {
+      remedy: `go on without this step: start the node, or first copy the ${DATABASE_FILE} of a backup there`,
+    })
   }
   requireRoomAside(folder)
   return lockFolder(folder)

@@ -13,7 +13,7 @@ import type { SharedLimit } from '../../../platform/metrics/table.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
 import type { ApiTexts } from '../../../setup/config/api-secrets.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
-import type { Work } from '../../status/background-work.ts'
+import type { NoteObstacle, Work } from '../../status/background-work.ts'
 import type { NodeLoad } from './transaction-index.ts'
 
 export interface ApiThreadSettings
@@ -49,7 +49,7 @@ export interface MainThreadCalls extends MainThread {
   reached(limit: SharedLimit, times: number): Promise<void>
   filesInUse(files: FilesInUse): Promise<void>
   /** As `BackgroundWork.note`. */
-  noteWork(work: Work, why: string | null): Promise<void>
+  noteWork(work: Work, ...obstacle: Parameters<NoteObstacle>): Promise<void>
   blockDamaged(height: Height, why: string): Promise<void>
   /** AR1: the archive folder has these blocks. */
   archived(heights: Heights | null, isChecked: boolean): Promise<void>

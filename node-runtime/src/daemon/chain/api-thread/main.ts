@@ -123,8 +123,8 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   /** Tells the main thread only what has changed. */
   function noteOf(work: Work): NoteObstacle {
     let last: string | null = null
-    return (why) => {
-      if (why !== last) void mainThread.noteWork(work, why)
+    return (why, cause) => {
+      if (why !== last) void mainThread.noteWork(work, why, cause)
       last = why
     }
   }

@@ -77,7 +77,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
       carried.apiTexts = texts
       metrics.set('baton_api_certificate_expires_seconds', expiresAtSeconds)
     },
-    noteWork: async (name, why) => work.note(name, why),
+    noteWork: async (name, why, cause) => work.note(name, why, cause),
     blockDamaged: async (height, why) => repair.found(height, why),
     async archived(heights, isChecked) {
       if (node.jobs.isStopped) return

@@ -35,7 +35,7 @@ const CHECK_MS = 5_000
 /** Earlier files can be many, so the thread rests for this multiple of the time that each has taken. */
 const EARLIER_REST = 4
 const EARLIER_PAUSES = { firstMs: CHECK_MS, mostMs: 300_000 }
-const TRUST_THE_TOOL = 'let it copy them instead, or set from = "none" under [archive]'
+const TRUST_THE_TOOL = 'let it copy them instead, or set from = "none" under [archive], and restart the node'
 const PAUSES = { firstMs: 1_000, mostMs: 30_000 }
 /** A network folder can hang without an error. */
 const SILENT_MS = 10_000
@@ -58,7 +58,7 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     goesOn() {
       if (jobs.isStopped) throw new Error('this node stops')
       wentOnAt = performance.now()
-      if (failures === 0) note(lostAgain)
+      if (failures === 0) note(lostAgain, 'files-vanish')
     },
     passedOver: (why) => warn('archive-file-damaged', why),
   })
@@ -142,7 +142,7 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
     try {
       const hasMore = await nextFile()
       failures = 0
-      note(lostAgain)
+      note(lostAgain, 'files-vanish')
       return hasMore ? 0 : LOOK_MS
     } catch (error) {
       if (jobs.isStopped) return 'rest'

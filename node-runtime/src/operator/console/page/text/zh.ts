@@ -193,7 +193,7 @@ export const zh: Dictionary = {
     acts: {
       start: (on) => (on === '' ? '请启动其所有节点。新集群在创始节点运行之前没有主节点。' : `请启动 ${on}。`),
       stop: (on) => `请停止 ${on}。`,
-      restart: (on) => `请重启 ${on}；如果进程不退出，请强制结束。`,
+      restart: (on) => `请${/[,、]/.test(on) ? '逐个' : ''}重启 ${on}；如果进程不退出，请强制结束。`,
       'fix-network': (on) => `请修复${on === '' ? '站点之间' : ` ${on} `}的网络：线路、防火墙和代理。`,
       'start-control-plane': () => '请恢复控制平面。',
       'free-space': (on, what) => `请在 ${on} 上释放磁盘空间${what && `（${what}）`}。`,

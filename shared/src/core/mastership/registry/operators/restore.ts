@@ -175,7 +175,7 @@ function knowsMore(registry: Created, grant: Grant | null, reshape: Reshape | nu
       ? null
       : `it has a statement of generation ${generation}, in which nothing was granted yet`
   }
-  if (registry.status === 'unfounded') return grant === null ? null : 'it has a grant, but none is recorded'
+  if (registry.status === 'unfounded') return grant === null ? null : 'it has a grant, but this registry is empty'
   const order = grant === null ? -1 : compareTokens(grant, registry.lastGrant)
   if (order > 0) return 'it has a grant with a higher token than the recorded one'
   if (order === 0 && grant?.node !== registry.master) return `it has a grant of the recorded token to ${grant?.node}`
