@@ -123,7 +123,12 @@ function standing(): number {
 }
 
 function bash(script: string) {
-  return spawnSync('bash', ['-euo', 'pipefail', '-c', script], { cwd: folder, encoding: 'utf8', env: environment })
+  // Bash takes a socket on its input for a remote login, and may then read the startup files of the machine.
+  return spawnSync('bash', ['--norc', '-euo', 'pipefail', '-c', script], {
+    cwd: folder,
+    encoding: 'utf8',
+    env: environment,
+  })
 }
 
 async function stopNetwork(): Promise<void> {
