@@ -3,7 +3,8 @@
  * every code, the queries of the dashboard, and the configuration in docs/operate/monitoring.md.
  */
 
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -18,20 +19,23 @@ const RULES = join(ROOT, RULES_FILE)
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-promtool-'))
 try {
-  promtool('check', 'rules', RULES)
-  for (const scenes of ['alerts.yml', 'scrapes.yml']) promtool('test', 'rules', join(import.meta.dirname, scenes))
-  promtool('test', 'rules', written('every-code.yml', everyCodeScenes(RULES, ALERTS)))
-  promtool('test', 'rules', written('incidents.yml', incidentScenes(RULES)))
-  promtool('test', 'rules', withNewRows())
-  promtool('check', 'rules', dashboardAsRules())
-  promtool('check', 'config', documentedConfig())
+  const scenes = [
+    ...['alerts.yml', 'scrapes.yml'].map((name) => join(import.meta.dirname, name)),
+    written('every-code.yml', everyCodeScenes(RULES, ALERTS)),
+    written('incidents.yml', incidentScenes(RULES)),
+    withNewRows(),
+  ]
+  await promtool('check', 'rules', RULES, dashboardAsRules())
+  await promtool('check', 'config', documentedConfig())
+  await Promise.all(scenes.map((file) => promtool('test', 'rules', file)))
 } finally {
   rmSync(folder, { recursive: true })
 }
 
-function promtool(...command: string[]): void {
-  const { status, error } = spawnSync('promtool', command, { stdio: 'inherit' })
-  if (error !== undefined) throw new Error('promtool does not start; `.ci/full manual` installs it', { cause: error })
+async function promtool(...command: string[]): Promise<void> {
+  const [status] = await once(spawn('promtool', command, { stdio: 'inherit' }), 'exit').catch((cause: unknown) => {
+    throw new Error('promtool does not start; `.ci/full manual` installs it', { cause })
+  })
   if (status !== 0) process.exitCode = 1
 }
 
