@@ -54,8 +54,7 @@ test('[PKG5] one command builds every form for both processors, and the manual c
   const files = [
     ...forms,
     ...java,
-    `baton-node-${VERSION}.tgz`,
-    `baton-node-${VERSION}.cdx.json`,
+    ...['node', 'client'].flatMap((name) => [`baton-${name}-${VERSION}.tgz`, `baton-${name}-${VERSION}.cdx.json`]),
     'UNCHECKED.txt',
   ].sort()
   expect(readdirSync(first).sort()).toEqual(['SHA256SUMS', 'SHA256SUMS.sig', ...files])
