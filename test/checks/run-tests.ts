@@ -55,6 +55,7 @@ export async function runLine(command: string, setting: Setting): Promise<Ran> {
     problem === null
       ? { passed: Number(counted ?? 1), failures: [] }
       : { ...failed(`${command} ${problem}`, output), passed: Number(counted ?? 0) }
+  if (!setting.shown && problem !== null) console.log(output)
   return { outcome, beforeCut: cutAt === null ? null : sum([]) }
 }
 

@@ -12,6 +12,11 @@ export interface Part {
   readonly commands?: readonly string[]
   /** Test files for vitest. */
   readonly files?: readonly string[]
+  /**
+   * In `.ci/full`. `alone`: its units measure times, or fill all cores. `beside-any`: they have their own ports and folders.
+   * Of all other parts, one unit runs at a time, because they use the ports of the manual, or build in the checkout.
+   */
+  readonly runs?: 'alone' | 'beside-any' | undefined
 }
 
 export interface Section extends Part {
@@ -23,6 +28,8 @@ export interface Section extends Part {
 
 /** The time limit of one unit of `.ci/full`. */
 export const UNIT_MINUTES_MAX = 25
+/** A further unit of `.ci/full` starts after a time in which this share of the processors was idle. */
+export const SIDE_BY_SIDE = { unitsMax: 3, idleShareMin: 0.45, windowMs: 6_000 } as const
 /** In a command of `.ci/full`, this word stands for the seed. */
 export const SEED = 'SEED'
 
@@ -152,6 +159,7 @@ function fullParts(): readonly Part[] {
     },
     {
       name: 'simulator',
+      runs: 'alone',
       commands: [
         `node test/sim/main.ts --no-corpus --first ${SEED} --seeds 60`,
         `node test/sim/main.ts --mutants --first ${SEED} --sample 8 --seeds 400`,
@@ -162,12 +170,13 @@ function fullParts(): readonly Part[] {
         'node test/sim/diagnosis/main.ts --mutants',
       ],
     },
-    { name: 'fuzz', commands: [`node test/fuzz/main.ts --seed ${SEED}`] },
+    { name: 'fuzz', runs: 'beside-any', commands: [`node test/fuzz/main.ts --seed ${SEED}`] },
     { name: 'signatures', needs: ['cargo'], commands: [`node test/verifier/main.ts --seed ${SEED} --cases 1000000`] },
-    { name: 'model', commands: [`node test/model/main.ts --seed ${SEED}`] },
-    { name: 'speed', commands: [`${BENCH} against-release`, `${BENCH} rate-against-release`] },
+    { name: 'model', runs: 'beside-any', commands: [`node test/model/main.ts --seed ${SEED}`] },
+    { name: 'speed', runs: 'alone', commands: [`${BENCH} against-release`, `${BENCH} rate-against-release`] },
     {
       name: 'soak',
+      runs: 'beside-any',
       needs: ['iproute2', 'nftables', 'cometbft-0.38', 'softhsm'],
       commands: [
         ...[
@@ -195,25 +204,28 @@ function fullParts(): readonly Part[] {
       ],
       files: long('remedies'),
     },
-    { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
+    { name: 'console', runs: 'beside-any', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',
+      runs: 'beside-any',
       needs: [...versions, 'etcd'],
       files: long('engines', 'exec-engine', 'scripts'),
     },
     {
       name: 'validators',
+      runs: 'beside-any',
       needs: versions,
       files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts]),
     },
-    { name: 'hosts', needs: [...versions, 'softhsm'], files: hosts },
-    { name: 'cosmos', needs: ['cometbft-0.38', 'sdkd'], files: long('cosmos-sdk') },
-    { name: 'hangs', needs: versions, files: hangs },
-    { name: 'votes', needs: versions, files: votes },
+    { name: 'hosts', runs: 'beside-any', needs: [...versions, 'softhsm'], files: hosts },
+    { name: 'cosmos', runs: 'beside-any', needs: ['cometbft-0.38', 'sdkd'], files: long('cosmos-sdk') },
+    { name: 'hangs', runs: 'beside-any', needs: versions, files: hangs },
+    { name: 'votes', runs: 'beside-any', needs: versions, files: votes },
     {
       name: 'ledger',
+      runs: 'beside-any',
       files: [
-        ...RARE_E2E,
+        ...files('e2e/{bundles,reading}'),
         ...long(
           'activation',
           'version-3',
@@ -228,9 +240,9 @@ function fullParts(): readonly Part[] {
         ),
       ],
     },
-    { name: 'demo', files: without(long('demo-*', 'packaged-demo'), long('*cometbft*')) },
-    { name: 'stranger', needs: ['node-18'], files: long('stranger') },
-    { name: 'developers', needs: ['chromium'], files: long('developer-*') },
+    { name: 'demo', runs: 'alone', files: without(long('demo-*', 'packaged-demo'), long('*cometbft*')) },
+    { name: 'stranger', runs: 'alone', needs: ['node-18'], files: long('stranger') },
+    { name: 'developers', needs: ['chromium'], files: [...long('developer-*'), ...files('e2e/sample-project')] },
     {
       name: 'manual',
       needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],
@@ -265,19 +277,20 @@ function fullParts(): readonly Part[] {
       files: long('release-*'),
     },
     { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
-    { name: 'members', files: long('members*') },
+    { name: 'members', runs: 'beside-any', files: long('members*') },
     { name: 'languages', needs: ['java', 'python-cryptography', 'nginx'], files: long('languages', 'subscribe*') },
     { name: 'java', needs: ['java', 'maven', 'python-cryptography'], files: java },
-    { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
+    { name: 'sites', runs: 'beside-any', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     {
       name: 'kubernetes',
       needs: ['micromamba', 'kubernetes', 'etcd', 'promtool', 'iproute2', 'cometbft-0.38'],
       commands: ['node test/kubernetes/main.ts'],
     },
-    { name: 'drills', files: long('drill*') },
-    { name: 'restarts', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },
+    { name: 'drills', runs: 'beside-any', files: long('drill*') },
+    { name: 'restarts', runs: 'beside-any', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',
+      runs: 'beside-any',
       needs: ['haproxy'],
       files: without(
         long('*-keys', '*operators', 'join', 'restore*', 'spare', 'backup*', 'home', 'policies*'),
@@ -285,7 +298,11 @@ function fullParts(): readonly Part[] {
       ),
     },
   ]
-  const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }
+  const faults: Part = {
+    name: 'faults',
+    runs: 'beside-any',
+    files: without(long('*'), [...landing, ...filesOf(named)]),
+  }
   return [...named, faults]
 }
 

@@ -5,6 +5,7 @@ import { clockTime, printFailures, runFiles, runLine, type Setting } from '../ru
 import { SEED } from '../sections.ts'
 import { install, missingPrograms, type ToolName } from '../tools.ts'
 import { type Attempt, recordAttempt } from './results.ts'
+import { runSideBySide } from './side-by-side.ts'
 import { isLight, LIGHT_LANES, titleOf, type Unit, type UnitStatus } from './status.ts'
 import { Tree } from './tree.ts'
 
@@ -59,33 +60,36 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
     if (!isInTime) tooLong.push(unit)
     return isInTime
   }
+  const runAndRecord = async (unit: UnitStatus, shown: boolean): Promise<void> => {
+    if (hasProductChanged || interruptedBy() !== null) return
+    if (!fits(unit) || !(await hasTools(unit)) || !fits(unit)) return
+    const startedAt = Date.now()
+    const { outcome, attempt } = await runUnit(unit, run, shown)
+    outcomes.push(outcome)
+    if (attempt.outcome !== 'unfinished') finished++
+    if (!run.remembers(attempt)) return
+    const now = new Tree(run.root)
+    hasProductChanged = now.product !== tree.product
+    const names = run.all.map(({ name }) => name)
+    const changed = now.writtenSince(unit.name, startedAt) ?? (now.keyOf(unit.name) === unit.key ? null : 'a file')
+    const origin = { commit: now.checkout.commit, version: now.version, product: unit.product, tests: unit.tests }
+    if (changed === null) recordAttempt(run.root, { ...attempt, ...origin, at: Date.now() }, names)
+    else console.log(`no result for ${unit.name}: ${changed} has changed during this run`)
+  }
   const runLane = async (queue: UnitStatus[]): Promise<void> => {
-    for (
-      let unit = queue.shift();
-      unit !== undefined && !hasProductChanged && interruptedBy() === null;
-      unit = queue.shift()
-    ) {
-      if (!fits(unit) || !(await hasTools(unit)) || !fits(unit)) continue
-      const startedAt = Date.now()
-      const { outcome, attempt } = await runUnit(unit, run)
-      outcomes.push(outcome)
-      if (attempt.outcome !== 'unfinished') finished++
-      if (!run.remembers(attempt)) continue
-      const now = new Tree(run.root)
-      hasProductChanged = now.product !== tree.product
-      const names = run.all.map(({ name }) => name)
-      const changed = now.writtenSince(unit.name, startedAt) ?? (now.keyOf(unit.name) === unit.key ? null : 'a file')
-      const origin = { commit: now.checkout.commit, version: now.version, product: unit.product, tests: unit.tests }
-      if (changed === null) recordAttempt(run.root, { ...attempt, ...origin, at: Date.now() }, names)
-      else console.log(`no result for ${unit.name}: ${changed} has changed during this run`)
-    }
+    for (let unit = queue.shift(); unit !== undefined; unit = queue.shift()) await runAndRecord(unit, false)
   }
 
   const byTurn = Map.groupBy(run.due.toSorted(byTime), turnOf)
   for (const [, units] of [...byTurn].sort(([one], [other]) => one - other)) {
     const light = units.filter(isLight)
     await Promise.all(Array.from({ length: LIGHT_LANES }, () => runLane(light)))
-    await runLane(units.filter((unit) => !isLight(unit)))
+    // The units that take turns come first, so that the others are still there to run beside them.
+    const heavy = units.filter((unit) => !isLight(unit))
+    await runSideBySide(
+      heavy.toSorted((one, other) => Number(!!one.runs) - Number(!!other.runs)),
+      runAndRecord,
+    )
   }
   const total = sum(outcomes)
   printFailures(total)
@@ -100,7 +104,12 @@ export async function runUnits(run: FullRun, tree: Tree): Promise<{ outcome: Out
   return { outcome: total, finished }
 }
 
-async function runUnit(unit: UnitStatus, run: FullRun): Promise<{ outcome: Outcome; attempt: Attempt }> {
+/** @param shown prints the output as it comes, which only one unit may do at a time */
+async function runUnit(
+  unit: UnitStatus,
+  run: FullRun,
+  shown: boolean,
+): Promise<{ outcome: Outcome; attempt: Attempt }> {
   const { name, key, seed } = unit
   const title = titleOf(unit)
   const start = performance.now()
@@ -108,10 +117,9 @@ async function runUnit(unit: UnitStatus, run: FullRun): Promise<{ outcome: Outco
     root: run.root,
     env: { ...run.env, BATON_LONG: '1', BATON_SEED: seed?.toString() },
     end: Math.min(run.deadline, start + run.unitMsMax),
-    // The outputs of two lanes would mix.
-    shown: !isLight(unit),
+    shown,
   }
-  if (setting.shown) console.log(`\n── ${title}`)
+  if (!isLight(unit)) console.log(`\n── ${title}${shown ? '' : ' starts beside it'}`)
   const ran = unit.isCommand
     ? await runLine(name.replaceAll(SEED, String(seed)), setting)
     : await runFiles([name], setting)

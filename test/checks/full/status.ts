@@ -10,6 +10,7 @@ export interface Unit {
   readonly part: string
   readonly isCommand: boolean
   readonly needs: readonly ToolName[]
+  readonly runs: Part['runs']
 }
 
 export interface UnitStatus extends Unit, Inputs {
@@ -37,8 +38,8 @@ export function isLight({ name }: Unit): boolean {
 }
 
 export function unitsOf(parts: readonly Part[]): readonly Unit[] {
-  return parts.flatMap(({ name: part, needs = [], commands = [], files = [] }) =>
-    [...commands, ...files].map((name) => ({ name, part, needs, isCommand: commands.includes(name) })),
+  return parts.flatMap(({ name: part, needs = [], runs, commands = [], files = [] }) =>
+    [...commands, ...files].map((name) => ({ name, part, needs, runs, isCommand: commands.includes(name) })),
   )
 }
 
