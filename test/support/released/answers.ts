@@ -86,7 +86,13 @@ export interface FaultAnswers {
   readonly signers: { readonly publicKey: string }
   /** The last signature of the cluster. */
   readonly stoppedLast: SignPlace
-  readonly ends: { readonly deaths: readonly object[]; readonly hang: object; readonly failedStart: object }
+  readonly ends: {
+    readonly deaths: readonly object[]
+    readonly hang: object
+    readonly failedStart: object
+    /** From 0.6.0 on. */
+    readonly cleanStop?: object
+  }
   /** From the status of the new master, by where its arbiter stores them. */
   readonly errors: { readonly authority: ErrorLists; readonly seat: ErrorLists }
 }

@@ -54,9 +54,10 @@ const KEPT = new Set(['c1-n2', 'c2-n2', KILLED, 'c3-n1'])
 const KEPT_FOLDERS = ['control-plane', 'backup', 'keys', 'submit', 'members', 'proofs', 'drill', 'node-backup']
 /**
  * Locks and shared memory belong to a process, and the journal of votes to the tests. The reserve only takes up space. `baton.js` is `worker.js` of `make-programs.ts`. One language of a
- * report and one signed copy of a change are enough.
+ * report and one signed copy of a change are enough. With `original`, an unpacked control plane would be a copy, and freeze.
  */
-const NOT_KEPT = /\.lock|\.reserve$|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$|\.zh\.html$|\.c[23]\.json$/
+const NOT_KEPT =
+  /\.lock|\.reserve$|-shm$|\.pid$|^(data\/)?original$|votes\.jsonl$|^baton\.(js|service)$|\.zh\.html$|\.c[23]\.json$/
 const LINES = 12
 /** Keeps the chain short. */
 const WRITE_PAUSE_MS = 500

@@ -1,6 +1,12 @@
 /** The part of `make-data.ts` with the notes that a process leaves for the next one. */
 import { mkdirSync } from 'node:fs'
-import { noteFailedStart, noteHang, noteLongCall, takeDeaths } from '../../../node-runtime/src/daemon/host/last-ends.ts'
+import {
+  noteCleanStop,
+  noteFailedStart,
+  noteHang,
+  noteLongCall,
+  takeDeaths,
+} from '../../../node-runtime/src/daemon/host/last-ends.ts'
 import type { FaultAnswers } from './answers.ts'
 
 export async function keepEnds(out: string): Promise<FaultAnswers['ends']> {
@@ -16,5 +22,7 @@ export async function keepEnds(out: string): Promise<FaultAnswers['ends']> {
   }
   await noteHang(out, hang)
   noteFailedStart(out, failedStart)
-  return { deaths, hang, failedStart }
+  const cleanStop = { at, failing: ['/mnt/archive'] }
+  noteCleanStop(out, cleanStop)
+  return { deaths, hang, failedStart, cleanStop }
 }

@@ -75,6 +75,7 @@ export async function keepLedger(out: string, without: RegExp): Promise<LedgerAn
     appendFileSync(configFile, RETENTION)
     network.start(NODE)
     await writeUntil('dropped blocks', async () => (await client.status()).blocks!.first > shipped)
+    await baton('backup', ...config, '--keep', '2', '--out', at('series'))
     const queries: Record<string, unknown> = {}
     for (const path of [`record/${CROWD[0]}`, 'record/loan/7', 'shipment/first', 'shipment/second']) {
       queries[path] = (await client.query(path)).value
@@ -85,7 +86,7 @@ export async function keepLedger(out: string, without: RegExp): Promise<LedgerAn
     const printed: Record<string, object> = {}
     for (const path of ['archive', 'backup'])
       printed[path] = await batonJson('verify', at(path), '--genesis', genesisFile)
-    for (const part of [NODE, 'archive', 'backup', 'files']) packFolder(at(part), join(out, part), without)
+    for (const part of [NODE, 'archive', 'backup', 'series', 'files']) packFolder(at(part), join(out, part), without)
     return { modules, queries, printed, archiveFolder: at('archive') }
   } finally {
     await network.stop()
