@@ -57,6 +57,29 @@ describe('the claim of a restarted process', () => {
     expect(cluster.registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [B], short: [A] } })
   })
 
+  test('[RG2 EL6] that a report of its grown log has overtaken starts no recovery, and its repeat is granted clean', () => {
+    const cluster = foundedCluster()
+    const grown = { durableIndex: 1_000 as LogIndex }
+    cluster.close(B)
+    cluster.register(A)
+    cluster.report(A, grown)
+    expect(cluster.claim(A, OWN, RESTARTED)).toMatchObject(WAITS)
+    expect(cluster.claim(A, OWN, { ...RESTARTED, ...grown })).toEqual({ ok: true })
+    expect(cluster.registry.recovery).toBeNull()
+  })
+
+  test.each<[string, (cluster: RegistryUnderTest) => unknown]>([
+    ['is of an earlier session', (cluster) => cluster.register(A)],
+    ['is old', (cluster) => Object.assign(cluster, { now: cluster.now + 60_000 })],
+  ])('[RG2 EL6] with less log is granted as recovering when the report of the whole log %s', (_, happens) => {
+    const cluster = foundedCluster()
+    cluster.close(B)
+    cluster.report(A)
+    happens(cluster)
+    expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toEqual({ ok: true })
+    expect(cluster.registry.lastGrant.recovering).toBe(true)
+  })
+
   test('[RG2 EL6] is refused when the node must re-sync', () => {
     const cluster = withRestartedStandby()
     cluster.report(B, { ...RESTARTED, complete: false })

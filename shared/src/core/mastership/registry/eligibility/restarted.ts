@@ -30,8 +30,15 @@ export function restartRefusal(
     return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
   })
   const waits = (why: string) => refusal('NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
+  if (isOvertaken(registry, hearing, claim, context)) return waits('its log has grown since this claim')
   if (heir !== undefined) return waits(`${heir} can take over without a recovery`)
   const needsWord = policy.recovery === 'operator' || (claim.signs === true && claim.fences !== true)
   if (fenced !== null || !needsWord) return null
   return waits('waits for the rest of the sync set, or for an operator to confirm that those hosts are fenced')
+}
+
+/** EL6: a log grows while a claim is on its way, and a report can arrive first. Then the claim is short, but the node has lost nothing. */
+function isOvertaken(registry: FoundedRegistry, hearing: Hearing, claim: Claim, { now }: RegistryContext): boolean {
+  const report = freshReport(registry, hearing, claim.node, now)
+  return claim.recover !== true && report?.complete === true && report.session === hearing.sessions.get(claim.node)?.id
 }
