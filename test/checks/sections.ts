@@ -29,7 +29,7 @@ export interface Section extends Part {
 /** The time limit of one unit of `.ci/full`. */
 export const UNIT_MINUTES_MAX = 25
 /** A further unit of `.ci/full` starts after a time in which this share of the processors was idle. */
-export const SIDE_BY_SIDE = { unitsMax: 3, idleShareMin: 0.45, windowMs: 6_000 } as const
+export const SIDE_BY_SIDE = { unitsMax: 4, idleShareMin: 0.4, windowMs: 6_000 } as const
 /** In a command of `.ci/full`, this word stands for the seed. */
 export const SEED = 'SEED'
 

@@ -234,7 +234,7 @@ class Judge implements Verdict {
     const all = this.#wreck.hosts.map(({ node }) => node)
     if (act === 'start')
       for (const node of on.length > 0 ? on : all) start(this.#wreck, this.#world.host(node), this.#random)
-    else if (step.kind === 'act' && step.what === 'docs/operate/restore.md' && this.#frozen().length > 0)
+    else if (step.kind === 'act' && step.what?.includes('operate/restore') && this.#frozen().length > 0)
       this.#frozen()[0]!.operate({ act: 'raise-generation', generation: 1 as Generation, bars: [], orders: [] })
     else if (act === 'start-control-plane') this.#world.mendEdge()
     else if (act === 'fix-network') this.#wreck.mendLinks(on.length === 0 ? undefined : on)

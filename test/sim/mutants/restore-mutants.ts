@@ -14,7 +14,8 @@ const OFFER = 'mastership/registry/operators/self-restore.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
 const REPAIR = 'node/delivery/self-repair.ts'
 /** The simulator plays `baton control-plane backup`, and the daemon's copy of a state. */
-const PLAYED = '../../../test/sim/restoring'
+const JUDGE = '../../../test/sim/restoring/judge.ts'
+const SCENES = '../../../test/sim/restoring/scenes.ts'
 
 function defect(name: string, what: string, restoring: Partial<RunSpec>, ...changes: Change[]): Mutant {
   const patches = changes.map(([file, find, replace]) => ({ file: posix.join('shared/src/core', file), find, replace }))
@@ -48,7 +49,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       'backup-not-frozen',
       'a backup of the control plane decides, as in 0.5.0',
       move('removal', 'backup', 'powerCut', 2),
-      [`${PLAYED}/judge.ts`, "frozen: 'it is a backup'", 'frozen: null'],
+      [JUDGE, "frozen: 'it is a backup'", 'frozen: null'],
     ),
   ),
   defect(
@@ -242,7 +243,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'true',
   ]),
   defect('repair-by-rebuild', 'a repair discards the log and the promises', sceneSpec('wrongOnce'), [
-    `${PLAYED}/scenes.ts`,
+    SCENES,
     'world.repair(host.node)',
     'world.repair(host.node); host.disk = new host.disk.constructor()',
   ]),

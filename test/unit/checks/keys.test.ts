@@ -100,6 +100,7 @@ const OTHER_PROGRAMS = [
   'test/checks/main.ts',
   'test/bench/availability.ts',
   'test/console/measure.ts',
+  'test/console/picture.ts',
   'test/support/released/make-data.ts',
   'test/support/released/make-programs.ts',
   'test/support/samples/sealed-vectors.ts',
