@@ -24,8 +24,8 @@ test('on a busy machine, the units run one after another', async () => {
   expect(await startsOf('b1 b2 c1', false)).toEqual(['b1', 'b2', 'c1'])
 })
 
-test('on an idle machine, at most three units run together', async () => {
-  expect(await startsOf('b1 b2 b3 b4', true)).toEqual(['b1', 'b1 b2', 'b1 b2 b3', 'b2 b3 b4'])
+test('on an idle machine, at most four units run together', async () => {
+  expect(await startsOf('b1 b2 b3 b4 b5', true)).toEqual(['b1', 'b1 b2', 'b1 b2 b3', 'b1 b2 b3 b4', 'b2 b3 b4 b5'])
 })
 
 test('units that may use the same ports or folders never meet', async () => {
