@@ -46,7 +46,8 @@ test('[GU1, GU2, EL6] a master whose data folder is deleted ends at once, its st
   const { name, epoch } = await network.master('c1')
   const load = await SteadyLoad.start(network, { perSecond: PER_SECOND })
   await load.more(PER_SECOND)
-  rmSync(network.node(name).files.dataFolder, { recursive: true })
+  // The node can create a file while the folder is emptied.
+  rmSync(network.node(name).files.dataFolder, { recursive: true, maxRetries: 5, retryDelay: 0 })
   expect(await network.ended(name)).toBe(STORAGE_STATUS)
   const last = network.events(name).findLast(({ event }) => event === 'fail-stop')
   expect(last).toMatchObject({ code: 'STORAGE_FAILED', msg: expect.stringMatching(/is gone: its folder was deleted/) })
