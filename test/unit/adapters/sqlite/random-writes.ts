@@ -92,8 +92,8 @@ export function chainIn(store: ChainReader): string {
 }
 
 export function logIn(store: NodeStore): string {
-  const { masterships, promised = null, view = null, ...stored } = store.load()
+  const { masterships, promised = null, view = null, isDiskIntact = false, ...stored } = store.load()
   const byCluster = Object.fromEntries(masterships.map((one) => [one.cluster, one]))
   const some = store.entries((stored.base.index + 2) as LogIndex, (stored.base.index + 4) as LogIndex, 2_000)
-  return sha256(encodeCanonical([stored, promised, view, byCluster, some]))
+  return sha256(encodeCanonical([stored, promised, view, isDiskIntact, byCluster, some]))
 }
