@@ -49,8 +49,9 @@ interface Heard {
   readonly since: Instant
   /** When its nodes last began to get links back; null: they have not. */
   readonly relinkedAt: Instant | null
-  /** The other clusters whose master one of its nodes has reached in that time. */
-  readonly reached: ReadonlySet<ClusterId>
+  /** The other clusters whose master one of its nodes reaches, and those for which that has begun in this time. */
+  readonly reached: readonly ClusterId[]
+  readonly regained: readonly ClusterId[]
 }
 
 export interface KnownMaster extends Token {
@@ -138,19 +139,19 @@ function heardNow(
 
 /**
  * Links that are fixed come back one after the other, and those of the master may be the last. So the wait begins again with the first of them. It does
- * not do so twice in a row, or a link that keeps breaking would prevent every move. The first link with the master of another cluster always
- * counts: members start one after the other, and each can add only one wait.
+ * not do so twice in a row, or a link that keeps breaking would prevent every move. The first new link with the master of another cluster always
+ * counts: members start one after the other, and each can add only one wait. A link in the first cut is not new: its report may be from before the fault.
  */
-function heardAgain(known: Heard | undefined, cut: Cut, clusters: readonly ClusterId[], now: Instant): Heard {
-  const reached = new Set([...(known?.reached ?? []), ...clusters])
-  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null, reached }
+function heardAgain(known: Heard | undefined, cut: Cut, reached: readonly ClusterId[], now: Instant): Heard {
+  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null, reached, regained: [] }
+  const regained = [...new Set([...known.regained, ...reached.filter((one) => !known.reached.includes(one))])]
   const hasGained = cut.voters.some(({ node, links }) => {
     const before = known.cut.voters.find((voter) => voter.node === node)?.links
     return before !== null && (before === undefined || links === null || links.length > before.length)
   })
   const mayWait = known.relinkedAt === null || now - known.relinkedAt >= 2 * LIMITS.splitWaitMs
-  const waitsAgain = (hasGained && mayWait) || reached.size > known.reached.size
-  return { ...known, cut, at: now, reached, relinkedAt: waitsAgain ? now : known.relinkedAt }
+  const waitsAgain = (hasGained && mayWait) || regained.length > known.regained.length
+  return { ...known, cut, at: now, reached, regained, relinkedAt: waitsAgain ? now : known.relinkedAt }
 }
 
 function reachedBy({ voters }: Cut, masters: readonly KnownMaster[]): readonly ClusterId[] {
