@@ -14,6 +14,8 @@ module restore {
     words: Set[Word],
     // Only the invariants, the witnesses and the assumption read these. A fallback gives up what is held below its token.
     held: Set[Entry], givenUpBelow: int, completed: Set[Offer], events: Set[str],
+    // The tokens at which a restore has begun a recovery for a lost disk. Only a later grant can end it, so what is held under them proves no end.
+    reopened: Set[int],
     ids: int,
   }
   var s: State
@@ -43,7 +45,7 @@ module restore {
     {
       mutant: mutant, registries: Map("x" -> x, "y" -> EMPTY), copy: x, words: Set(word),
       nodes: NODES.mapBy(n => { ...BLANK, word: word, whole: true, leads: n == word.master, required: word.syncSet }),
-      held: Set(), givenUpBelow: 0, completed: Set(), events: Set(), ids: 1,
+      held: Set(), givenUpBelow: 0, completed: Set(), events: Set(), reopened: Set(), ids: 1,
     }
   pure val FIRST = { ...NO_WORD, token: 1, version: 1, master: "a", syncSet: Set("a", "b") }
   pure def withStandby(mutant: str): State = led(mutant, FIRST)
@@ -182,14 +184,15 @@ module restore {
     val best = registry.shown.fold(registry.word, (word, one) => if (one._2.isAbove(word)) one._2 else word)
     val marked = if (s.mutant == "endNotShown") best.recovering else best.marked
     val lacksDisk = best.syncSet.exists(n => (n, NO_WORD).in(registry.shown)) and s.mutant != "emptiedIgnored"
-    val hasVoted = s.held.exists(entry => entry.token == best.token)
+    val reopened = s.reopened.union(if (lacksDisk) Set(best.token) else Set())
+    val hasEnded = s.held.exists(entry => entry.token == best.token) and not(best.token.in(reopened))
     all {
       registry.phase == "offering", best != NO_WORD,
       registry.shown.map(one => one._1) == NODES or s.mutant == "syncSetSuffices",
       best.syncSet.forall(n => registry.shown.exists(one => one._1 == n)),
-      s' = { ...s, completed: s.completed.union(Set(registry.offer)) }
+      s' = { ...s, completed: s.completed.union(Set(registry.offer)), reopened: reopened }
         .withRegistry(r, { ...registry, phase: "deciding", word: { ...best, marked: marked or lacksDisk } })
-        .noting(if (marked and hasVoted) "recoversAgain" else ""),
+        .noting(if (marked and hasEnded) "recoversAgain" else ""),
     }
 
   action calm =
