@@ -70,6 +70,10 @@ describe('the claim of a restarted process', () => {
 
   test.each<[string, (cluster: RegistryUnderTest) => unknown]>([
     ['is of an earlier session', (cluster) => cluster.register(A)],
+    [
+      'is under a lower token',
+      (cluster) => cluster.report(A, { ...SHORT, token: token(0), longest: 1_000 as LogIndex }),
+    ],
     ['is old', (cluster) => Object.assign(cluster, { now: cluster.now + 60_000 })],
   ])('[RG2 EL6] with less log is granted as recovering when the report of the whole log %s', (_, happens) => {
     const cluster = foundedCluster()

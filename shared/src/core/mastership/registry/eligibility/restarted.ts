@@ -1,5 +1,6 @@
 /** RG2: the claim of a process that has only its disk. It may drop no node, so where a grant would, that grant is a recovering one. */
 
+import { sameToken } from '../../../../base/ids.ts'
 import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
@@ -40,5 +41,7 @@ export function restartRefusal(
 /** EL6: a log grows while a claim is on its way, and a report can arrive first. Then the claim is short, but the node has lost nothing. */
 function isOvertaken(registry: FoundedRegistry, hearing: Hearing, claim: Claim, { now }: RegistryContext): boolean {
   const report = freshReport(registry, hearing, claim.node, now)
-  return claim.recover !== true && report?.complete === true && report.session === hearing.sessions.get(claim.node)?.id
+  if (claim.recover === true || report === null || report.session !== hearing.sessions.get(claim.node)?.id) return false
+  // Under a lower token, a complete log may be truncated. Each repeat of the claim would then be short too.
+  return report.complete && sameToken(report.token, report.acknowledged.token)
 }
