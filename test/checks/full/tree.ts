@@ -12,6 +12,8 @@ const VITEST = 'vitest.config.ts'
 const WRANGLER = 'wrangler.toml'
 /** A fix often adds to it, and no unit of the whole product reads it. */
 const CORPUS = 'test/sim/corpus/'
+/** Only the code of these folders reads their fixtures: scripts of faults, specs, traces and the corpus. */
+const OWNER = /^test\/(soak|model|sim)\//
 const CODE = /^(?!docs\/|test\/released\/).*\.(tsx?|mjs|js)$/
 const TESTS = /^test\/|^vitest\.config\.ts$/
 const MANUAL = /^docs\/|\.md$/
@@ -47,7 +49,7 @@ export class Tree {
   readonly #named = new Map<string, readonly string[]>()
   readonly #product: readonly string[]
   readonly #manual: readonly string[]
-  /** In every key: manifests, the lockfile, fixtures and the runner. */
+  /** In every key, unless they have an owner: manifests, the lockfile, fixtures and the runner. */
   readonly #common: readonly string[]
 
   constructor(root: string) {
@@ -82,8 +84,10 @@ export class Tree {
     // The product names pages only in its messages. A test may run any command of a page.
     const usesManual = tests.some((path) => this.#code.get(path)?.usesManual)
     const runsWholeProduct = usesManual || used.some((path) => WHOLE.test(path))
+    const owners = new Set([undefined, ...tests.map(ownerOf)])
+    const common = this.#common.filter((path) => owners.has(ownerOf(path)))
     const all = new Set([
-      ...this.#common,
+      ...common,
       ...used,
       ...(unit.endsWith('.test.ts') ? this.usedBy([VITEST]) : []),
       ...(runsWholeProduct ? this.#product : []),
@@ -93,7 +97,7 @@ export class Tree {
     return {
       key: hashOf(unit, this.#hashOfFiles(files)),
       product: this.#hashOfFiles(files.filter((path) => !TESTS.test(path))),
-      tests: this.#hashOfFiles([...tests.sort(), ...this.#common.filter((path) => !path.startsWith(CORPUS))]),
+      tests: this.#hashOfFiles([...tests.sort(), ...common.filter((path) => !path.startsWith(CORPUS))]),
       files,
       isRandom: words.includes(SEED) || tests.includes('test/checks/seed.ts'),
       runsWholeProduct,
@@ -153,6 +157,10 @@ export class Tree {
   #hashOfFiles(paths: readonly string[]): string {
     return hashOf(...paths.map((path) => this.#files.get(path)!.hash))
   }
+}
+
+function ownerOf(path: string): string | undefined {
+  return OWNER.exec(path)?.[0]
 }
 
 function isTestCode(path: string): boolean {

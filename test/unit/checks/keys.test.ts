@@ -18,7 +18,9 @@ const FILES = {
   'test/a.test.ts': "// See 'docs/page.md'.\nimport './support/near.ts'\nspawn(join(folder, 'programs', 'child.ts'))",
   'test/b.test.ts': "readFileSync(join(ROOT, 'docs/page.md'))",
   'test/support/near.ts': "import '../far.ts'",
-  'test/far.ts': "import '@baton/shared/core'\nimport '../node-runtime/src/store.ts'\nbuild('node-runtime/java')",
+  'test/soak/script.ts': '',
+  'test/far.ts':
+    "import './soak/script.ts'\nimport '@baton/shared/core'\nimport '../node-runtime/src/store.ts'\nbuild('node-runtime/java')",
   'shared/src/core.ts': "import type { Url } from './types.ts'\nexport const url: Url = 'a//b'",
   'shared/src/types.ts': '',
   'node-runtime/src/store.ts': "scriptBeside(import.meta, 'thread')\nread('rows.csv')\nfail('docs/page.md')",
@@ -62,6 +64,8 @@ test.each([
   ['package-lock.json', ALL],
   ['test/settings.ts', 'a b whole worker'],
   ['test/golden/bytes.json', ALL],
+  ['test/soak/scripts/new.txt', 'a'],
+  ['test/model/spec/new.qnt', ''],
   ['test/checks/full/run-units.ts', ALL],
   ['.github/workflows/run.yml', ''],
   ['test/checks/sections.ts', ''],
@@ -121,6 +125,8 @@ describe('in this repository', () => {
   test.each([
     ['simulator', 'shared/src/core/node/machine.ts'],
     ['model', 'shared/src/core/mastership/signer/sign-gate.ts'],
+    ['model', 'test/model/spec/restore.qnt'],
+    ['soak', 'test/soak/scripts/short.txt'],
     ['signatures', 'node-runtime/verifier/src/lib.rs'],
     ['speed', 'node-runtime/src/daemon/store/flush-thread.ts'],
     ['kubernetes', 'node-runtime/scripts/release/images.ts'],
