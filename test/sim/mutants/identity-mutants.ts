@@ -107,6 +107,14 @@ const THEFT: readonly Mutant[] = [
     ORDINARY,
   ),
   mutant(
+    'doubted-grant-restored',
+    'a restore takes a grant that its node doubts as proven',
+    'node/restart/registry-memory.ts',
+    ' || doubtsOwnGrant(state)',
+    '',
+    ORDINARY,
+  ),
+  mutant(
     'doubted-grant-unreported',
     'a node that doubts its own grant stops without reporting it',
     'mastership/election/mastership.ts',

@@ -1,10 +1,11 @@
 /** ID4: a thief has the authority's key. Tests what a cluster accepts from the thief, and what it does not. */
 
 import type { ClusterId, Epoch, NodeId, Version } from '@baton/shared/base/ids'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Grant } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
-import { describeWorld, violations } from '../../support/world/checks.ts'
+import { describeWorld, lost, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
 import { eventsOf } from '../../support/world/recovering.ts'
 import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
@@ -88,6 +89,41 @@ test('[ID4] it accepts none after a restart either, nor a second grant above the
   isGrantedWhatItAsks(world, host)
   expect(host.state.election.role.kind).toBe('frozen')
   expect([...wroteUnder(host, 2), ...wroteUnder(host, 3)]).toEqual([])
+})
+
+test.each([
+  ['runs', false],
+  ['has restarted', true],
+])('[ID4, RG13] a restore does not make a doubted grant clean, when its node %s', (_, restarts) => {
+  const world = clusterOfThree()
+  world.cutEdgeAndCarriers(N(3))
+  for (const node of [N(1), N(2)]) world.cut(node, N(3))
+  submitsUntilAcknowledged(world, 2)
+  const host = isLuredToClaim(world, world.host(N(3)))
+  if (restarts) world.kill(host.node)
+  for (const { node } of world.nodesOf(C1).filter(({ alive }) => !alive)) world.start(node)
+  for (const node of [N(1), N(2)]) world.mend(node, N(3))
+  world.mendEdge(N(3))
+  const { grants: made } = world.authorities.get(C1)!
+  const restored = () => made.find(({ generation }) => generation > 0)
+  const registry = () => world.authorities.get(C1)!.state.registry as FoundedRegistry
+  expect(world.run(10_000, () => registry().generation === 1 && registry().restore === null)).toBe(true)
+  expect(registry().recovery).not.toBeNull()
+  world.run(10_000)
+  // What the alert advises.
+  world.kill(host.node)
+  expect(
+    world.run(120_000, () => restored() !== undefined),
+    describeWorld(world),
+  ).toBe(true)
+  expect(restored()).toMatchObject({ recovering: true })
+  expect(
+    world.run(120_000, () => syncSetOf(world, C1).length > 1),
+    describeWorld(world),
+  ).toBe(true)
+  submitsUntilAcknowledged(world, 2)
+  world.run(500)
+  expect(lost(world)).toEqual([])
 })
 
 test('[ID4] a node that missed its addition, and stopped before it led under its first grant, accepts the second', () => {

@@ -44,6 +44,13 @@ export function doubtOf(
   return `the sync set of ${own.node} at ${formatToken(own.token)} was ${syncSet.join(', ')}`
 }
 
+/** ID4: whether the highest grant names this node, and has stopped it. After a restart, the statement on its disk would stop it again. */
+export function doubtsOwnGrant({ config, election: { own, role }, log: { required, reshape } }: NodeState): boolean {
+  const { node } = config.election
+  if (own?.node !== node || (required !== null && sameToken(required.token, own.token))) return false
+  return role.kind === 'frozen' || reshape?.reshape.syncSet.includes(node) === false
+}
+
 /**
  * ID4: a grant to this node has raised no doubt, so an older statement without this node is out of date: the node was added later, or
  * has recovered the cluster. If the node stops before it leads, that statement must not count against its next grant.

@@ -8,18 +8,20 @@ import type { RegistryView } from '../../../formats/registry-view.ts'
 import { isNewer } from '../../mastership/election/known.ts'
 import type { ToAuthority } from '../../mastership/registry/node-requests.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
+import { doubtsOwnGrant } from '../log/recorded-reshape.ts'
 import { linkedMasters, reachesQuorum } from '../peers/masters.ts'
 import { knownNodes, type NodeState } from '../state.ts'
 import { votersNow } from '../voters.ts'
 
 /**
  * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. If a node must re-sync because of its disk
- * (EL6), its grant is only hearsay until it has been told the highest token (RG2).
+ * (EL6), its grant is only hearsay until it has been told the highest token (RG2). So is a grant that it doubts (ID4): a restore would make it clean.
  */
 export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority, { t: 'shown' }> {
   const { config, peers, election, log, restart } = state
   const known = peers.masterships.get(config.election.cluster)
-  const own = log.resync !== null && !log.isDiskIntact && restart.phase.kind === 'asking' ? undefined : known
+  const mayHaveForgotten = log.resync !== null && !log.isDiskIntact && restart.phase.kind === 'asking'
+  const own = mayHaveForgotten || doubtsOwnGrant(state) ? undefined : known
   const reshape = own && log.reshape && sameToken(log.reshape.reshape, own) ? log.reshape.statement : null
   const nodes = [...new Set(knownNodes(state))]
     .filter((node) => !election.revoked.has(node))
