@@ -14,6 +14,13 @@ const KNOWN_FILE = `shared/src/core/${KNOWN}`
 const GUARD = 'mastership/guard/returning.ts'
 const ENDING = 'node/recovery/ending.ts'
 
+/** The nodes that heartbeats name are a second guard, which would hide these defects. */
+const NO_NODES_NAMED = {
+  file: 'shared/src/core/mastership/election/reporting.ts',
+  find: 'state.log.nodes ?? []',
+  replace: '[]',
+}
+
 const START: readonly Mutant[] = [
   mutant(
     'stored-token-believed',
@@ -34,20 +41,18 @@ const START: readonly Mutant[] = [
   {
     name: 'nodes-not-stored',
     what: 'a node neither stores which nodes its cluster has, nor tells its peers',
+    patches: [{ file: KNOWN_FILE, find: "step.write.push({ kind: 'nodes', nodes })", replace: '' }, NO_NODES_NAMED],
+    wants: under('forgottenPromise', 3),
+  },
+  {
+    name: 'emptied-node-believes-peers',
+    what: 'a node with an empty disk attaches without the word of its arbiter, and its peers name no further node',
     patches: [
-      { file: KNOWN_FILE, find: "step.write.push({ kind: 'nodes', nodes })", replace: '' },
-      { file: 'shared/src/core/mastership/election/reporting.ts', find: 'state.log.nodes ?? []', replace: '[]' },
+      { file: `shared/src/core/${FOLLOWER}`, find: 'log.resync === null && restart.nodes.length > 0 && ', replace: '' },
+      NO_NODES_NAMED,
     ],
     wants: under('forgottenPromise', 3),
   },
-  mutant(
-    'emptied-node-believes-peers',
-    'a node with an empty disk attaches without the word of its arbiter',
-    FOLLOWER,
-    'log.resync === null && restart.nodes.length > 0 && ',
-    '',
-    under('forgottenPromise', 3),
-  ),
   mutant(
     'current-from-the-first-chunk',
     'a standby on an old disk counts as current before it has the whole log of its master',
