@@ -44,11 +44,13 @@ export function doubtOf(
   return `the sync set of ${own.node} at ${formatToken(own.token)} was ${syncSet.join(', ')}`
 }
 
-/** ID4: whether the highest grant names this node, and has stopped it. After a restart, the statement on its disk would stop it again. */
-export function doubtsOwnGrant({ config, election: { own, role }, log: { required, reshape } }: NodeState): boolean {
-  const { node } = config.election
-  if (own?.node !== node || (required !== null && sameToken(required.token, own.token))) return false
-  return role.kind === 'frozen' || reshape?.reshape.syncSet.includes(node) === false
+/** ID4: whether the highest grant is a clean one to this node, and has stopped it. After a restart, the statement on its disk would stop it again. */
+export function doubtsOwnGrant({ config, election, peers, log: { required, reshape } }: NodeState): boolean {
+  const { node, cluster } = config.election
+  const granted = peers.masterships.get(cluster)
+  if (granted?.node !== node || granted.recovering) return false
+  if (required !== null && sameToken(required.token, granted)) return false
+  return election.role.kind === 'frozen' || reshape?.reshape.syncSet.includes(node) === false
 }
 
 /**
