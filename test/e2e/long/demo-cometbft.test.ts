@@ -11,8 +11,8 @@ test('[SG1, SG2] the demo runs a CometBFT chain whose validators are the cluster
   const { written, votes, height, signed } = demo.report.cometbft!
   expect(written.lost).toBe(0)
   expect(written.confirmed).toBeGreaterThan(20)
-  // The demo waits for no number of blocks, only for two after each fault. Most votes of all four validators must have been compared.
-  expect(height).toBeGreaterThan(2 * cases.length)
+  expect(height).toBeGreaterThan(20)
+  // Most votes of all four validators must have been compared.
   expect(signed).toBeGreaterThan(4 * height)
   expect(new Set(votes.map((vote) => vote.case))).toEqual(new Set(cases))
   expect(votes.filter((vote) => vote.case === 'site-lost').length).toBeGreaterThan(1)

@@ -124,6 +124,7 @@ test.each([
   submitsUntilAcknowledged(world, 2)
   world.run(500)
   expect(lost(world)).toEqual([])
+  expect(violations(world)).toEqual([])
 })
 
 test('[ID4] a node that missed its addition, and stopped before it led under its first grant, accepts the second', () => {

@@ -31,6 +31,8 @@ export interface CometbftFindings {
 
 /** Seventeen processes share the cores of this machine. */
 const PAUSE_MS = 500
+/** A fast machine ends a tour after few blocks, which would leave little to check. */
+const TOUR_BLOCKS_MIN = 24
 const BLOCKS_AFTER = 2
 const LOOK_MS = 1_000
 const WRITES_SHOWN = 3
@@ -104,6 +106,9 @@ export class CometbftBeside {
         return otherwise
       }
     }
+    const first = homes[0]!.name
+    if (faults.length > 0)
+      await attempt('CometBFT makes no blocks', () => this.#chain.reaches(first, TOUR_BLOCKS_MIN), 0)
     await this.#writes.stop()
     const end = Math.max(0, ...this.#writes.confirmed.values(), this.#votes.blocks.at(-1)?.height ?? 0) + BLOCKS_AFTER
     for (const { name } of homes) {
@@ -111,7 +116,6 @@ export class CometbftBeside {
     }
     await this.#votes.stop()
     const lost = await attempt('what CometBFT has stored', () => this.#writes.lost(), [])
-    const first = homes[0]!.name
     const proofs = await attempt('the blocks of CometBFT', () => this.#chain.evidence(first, end), [])
     for (const places of this.#signed) await attempt('what a cluster has signed', () => places.look(), undefined)
     const twice = this.#signed.flatMap((places) => places.twice)

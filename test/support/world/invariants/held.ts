@@ -49,10 +49,13 @@ export class Held {
     // RG13: a restore has missed the grant of this entry, and allows only a recovering grant next.
     const { grants } = this.#scene.authorities.get(cluster)!
     if (registry.recovery !== null && grants.some((one) => one.isOverruled && sameToken(one, claim.token))) return
+    // RG13: after a restore that has set a mark, the next grant is a recovering one. It relies only on the logs that the mark calls complete.
+    const mark = registry.generation > registry.lastGrant.generation ? registry.recovery?.lastClean : undefined
+    const complete = mark?.syncSet ?? registry.syncSet
     for (const node of registry.syncSet) {
       const host = this.#scene.hosts.get(node)!
       if (host.hasDurably(claim.index, claim.hash)) host.recovered()
-      else if (!host.wiped) {
+      else if (!host.wiped && complete.includes(node)) {
         const what = `${node} is electable but lacks the held index ${claim.index}`
         this.#scene.breach('RG4 electable nodes have every held entry', what)
       }

@@ -49,8 +49,9 @@ interface Heard {
   readonly since: Instant
   /** When its nodes last began to get links back; null: they have not. */
   readonly relinkedAt: Instant | null
-  /** The other clusters whose master one of its nodes reaches, and those for which that has begun in this time. */
+  /** The other clusters whose master one of its nodes reaches. */
   readonly reached: readonly ClusterId[]
+  /** The clusters that have been added to `reached` since `since`. */
   readonly regained: readonly ClusterId[]
 }
 

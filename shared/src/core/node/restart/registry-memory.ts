@@ -14,8 +14,9 @@ import { knownNodes, type NodeState } from '../state.ts'
 import { votersNow } from '../voters.ts'
 
 /**
- * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. If a node must re-sync because of its disk
- * (EL6), its grant is only hearsay until it has been told the highest token (RG2). So is a grant that it doubts (ID4): a restore would make it clean.
+ * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. The grant is only hearsay:
+ * - if the node must re-sync because of its disk (EL6), until it has been told the highest token (RG2);
+ * - if the node doubts it (ID4), because a restore would make it clean.
  */
 export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority, { t: 'shown' }> {
   const { config, peers, election, log, restart } = state

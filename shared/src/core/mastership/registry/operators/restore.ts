@@ -131,7 +131,7 @@ export function endOf(registry: Created) {
     return { event: 'frozen', registry: frozen, about: { why } } as const
   }
   if (isByItself && best?.emptied.length) {
-    const why = `all nodes have answered, but the cluster recovers: ${named(best.emptied)} may have lost a later grant with a disk`
+    const why = `all nodes have answered, but the cluster recovers: ${named(best.emptied)} may have lost a later grant with a disk, or doubts its grant`
     return { event: 'restored', registry: adoptEmptied(registry, best), about: { why } } as const
   }
   if (best?.doubt === null) {

@@ -122,7 +122,7 @@ function offerObstacle({ registry, hearing }: State, now: Instant): string | nul
   const emptied = unwitnessed(restore, best)
   if (emptied.length === 0) return null
   const unknown = `${named(emptied)} may have been master alone on a disk that is lost, and no other member could tell`
-  return `All nodes answer, but ${unknown}. Put that disk back, or start the other members. Otherwise ${byHand}`
+  return `All nodes answer, but ${unknown}. A node that doubts its grant counts as such a node. Put a lost disk back, or start the other members. Otherwise ${byHand}`
 }
 
 /** Why the registry grants nothing, and what ends that. Null: it grants. */
