@@ -45,7 +45,9 @@ function makeMove(play: Play, move: Move): void {
   play.point(last)
   play.start()
   const hasOldNode = play.hosts.some(({ memory }) => memory === 'none')
-  const mayLoseBars = hasOldNode && play.needsOperator
+  // A node of 0.5.0 shows no bars, so only the disk of another node can have them.
+  const canShowBars = play.hosts.some(({ memory, wiped }) => memory !== 'none' && !wiped)
+  const mayLoseBars = hasOldNode && (play.needsOperator || !canShowBars)
   const isRestored = () => play.deciding === last && !isFrozen(last.state.registry)
   play.run(500)
   if ((play.needsOperator || hasOldNode) && !play.run(1_000, isRestored)) {
