@@ -18,7 +18,8 @@ import { mountDisk } from '../../support/e2e/small-disk.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 
 const DISK_BYTES = 32 * 2 ** 20
-const RETENTION = '\n[history]\nkeepSize = "14MB"\n'
+/** RT6: no node archives, and a full disk is no consent to drop the last copy of a block. */
+const RETENTION = '\n[history]\nkeepSize = "14MB"\nlastCopy = "drop"\n'
 const SLOWLY = { timeout: 40_000, interval: 200 }
 const REFUSAL = { code: 'STORAGE_FULL', message: expect.stringMatching(/disk of node c1-n. is nearly full/) }
 const pair = await generateKeyPair()
