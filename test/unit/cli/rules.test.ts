@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -144,6 +146,41 @@ c3 has voted for height 7000: only votes for the same height count together.
       return { path, height: 1_000, value: { mints: false, replacedBy: 'another key' } } as never
     }
     expect((await vote('--at', '9000', ...owner('c1'))).stderr).toContain('has no vote: another key has replaced it')
+    expect(sent()).toEqual([])
+  })
+})
+
+describe('baton application vote', { timeout: TIMEOUT_MS }, () => {
+  const MODULE = join(import.meta.dirname, '../../../node-runtime/samples/shipments/shipments-1.mjs')
+
+  /** The second node has loaded the module once it has been asked `times` times. */
+  function voteWhileLoading(times: number) {
+    rules = rules.map((status) => ({ ...status!, version: 4, known: 4 }))
+    const genesis = sha256(readFileSync(file('genesis.json')))
+    for (const [at, service] of services.entries()) {
+      const { status } = service
+      let asked = 0
+      service.status = () => {
+        const installed = at === 0 || ++asked > times ? [sha256(readFileSync(MODULE))] : []
+        return { ...status(), genesis, application: { first: null, agreed: [], votes: {}, installed } }
+      }
+    }
+    const { submit } = services[0]!
+    services[0]!.submit = async (...given) => {
+      const answer = await submit(...given)
+      return { ...answer, receipt: { ...answer.receipt, data: { member: 'c1', same: 1, needed: 3 } } } as never
+    }
+    const options = ['--at', '9000', '--genesis', file('genesis.json'), '--url', url(0), ...owner('c1')]
+    return runBaton(['application', 'vote', MODULE, ...options])
+  }
+
+  it('[LE38] waits for a node that has not yet loaded a module that was just installed', async () => {
+    expect(await voteWhileLoading(2)).toMatchObject({ status: 0, stderr: '' })
+    expect(sent()).toMatchObject([{ actions: [{ kind: 'vote-application', from: 9_000 }] }])
+  })
+
+  it('[LE38] refuses when a node does not get the module', async () => {
+    expect((await voteWhileLoading(Infinity)).stderr).toContain('c2-n1 lack the module')
     expect(sent()).toEqual([])
   })
 })

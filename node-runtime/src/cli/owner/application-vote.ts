@@ -1,5 +1,6 @@
 /** `baton application vote` (LE38): the owner of a cluster names a module and its first height. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { factsOf } from '../../client/chain-facts.ts'
@@ -27,6 +28,8 @@ import { surveyNodes } from './rules/survey-nodes.ts'
 
 /** Blocks in which the other members can vote, and operators can see an alert. */
 const LEAST_AHEAD = 100
+/** A node looks for new modules once a second, and then loads them. */
+const LOADING = { waitMs: 3_000, pauseMs: 500 }
 
 /**
  * Asks all nodes first, because one without the module stops at that height.
@@ -36,7 +39,7 @@ export async function applicationVote(file: string, options: Options['applicatio
   const { at, yes = false, json = false } = options
   const genesis = loadGenesis(options.genesis)
   const { hash: module } = readModuleFile(file)
-  const { urls, status, nodes } = await surveyNodes(options.url)
+  const { urls, status, nodes } = await surveyUntilLoaded(options.url, module)
   const { version } = status.rules ?? OLD_PROGRAM
   if (version < 4) {
     throw new BatonError(
@@ -76,6 +79,16 @@ export async function applicationVote(file: string, options: Options['applicatio
   for (const one of replaces) print(`With the agreement, ${one.module} no longer begins at height ${one.from}.`)
   if (moduleBefore(agreed, at) === module) print('This module runs before that height too, so nothing changes there.')
   else if (same >= needed) print(`Until then, ${howToCancel(agreed, at)}.`)
+}
+
+/** A vote may follow `baton application install` at once. */
+async function surveyUntilLoaded(url: Parameters<typeof surveyNodes>[0], module: Hash) {
+  const end = performance.now() + LOADING.waitMs
+  for (;;) {
+    const survey = await surveyNodes(url)
+    if (holdersOf(module, survey.nodes).lack.length === 0 || performance.now() > end) return survey
+    await sleep(LOADING.pauseMs)
+  }
 }
 
 function checkVote(module: Hash, at: number, height: number, nodes: readonly Surveyed[]): void {
