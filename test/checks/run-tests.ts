@@ -25,7 +25,7 @@ export interface Ran {
 
 /** With these, a test would run other code or other cases, or write the expected result in place of comparing it. */
 const NOT_INHERITED =
-  /^(NODE_(OPTIONS|ENV)|BATON_(SEED|LONG|NPM_SECONDS)|ELECTION_RUNS|UPDATE_(GOLDEN|MANUAL)|SCENARIO_UPDATE)$/
+  /^(NODE_(OPTIONS|ENV)|BATON_(SEED|LONG|NPM_SECONDS|RESEALED)|ELECTION_RUNS|UPDATE_(GOLDEN|MANUAL)|SCENARIO_UPDATE)$/
 /** The summary shortens a failure to this. */
 const WHY_CHARACTERS_MAX = 2_000
 

@@ -47,7 +47,7 @@ export function filesImportedBy({ path, text }: SourceFile): string[] {
 /** Null for a package of others. */
 export function importedFile(importer: string, specifier: string): string | null {
   if (specifier.startsWith('.')) return posix.join(posix.dirname(importer), specifier)
-  return specifier.startsWith('@baton/shared/') ? `${specifier.replace('@baton/shared', 'shared/src')}.ts` : null
+  return specifier.startsWith('@baton/shared/') ? specifier.replace(/^@baton.shared(.*)/, 'shared/src$1.ts') : null
 }
 
 /** The text without comments and string contents, so that a word in a sentence is not taken for code. */

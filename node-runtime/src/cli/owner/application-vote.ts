@@ -85,8 +85,10 @@ export async function applicationVote(file: string, options: Options['applicatio
 async function surveyUntilLoaded(url: Parameters<typeof surveyNodes>[0], module: Hash) {
   const end = performance.now() + LOADING.waitMs
   for (;;) {
+    // A silent node makes a survey last longer, and the other answers are from its start.
+    const isLast = performance.now() > end
     const survey = await surveyNodes(url)
-    if (holdersOf(module, survey.nodes).lack.length === 0 || performance.now() > end) return survey
+    if (isLast || holdersOf(module, survey.nodes).lack.length === 0) return survey
     await sleep(LOADING.pauseMs)
   }
 }
