@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { format, join } from 'node:path'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
@@ -58,7 +58,8 @@ test('the sample passes its `npm test`, which also compiles the examples of the 
   for (const [name, text] of Object.entries(texts)) {
     const examples = blocksOf(text, 'ts')
     expect(examples, name).not.toEqual([])
-    for (const [at, code] of examples.entries()) writeFileSync(join(project, `${name}-${at}.ts`), code)
+    for (const [at, code] of examples.entries())
+      writeFileSync(format({ dir: project, name: `${name}-${at}`, ext: 'ts' }), code)
   }
   writeFileSync(join(project, 'mistakes.ts'), MISTAKES)
   expect(await outputOf('npm', ['test'])).toMatch(/Test Files +2 passed \(2\)/)

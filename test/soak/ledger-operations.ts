@@ -1,7 +1,6 @@
 /** What members and their clients do with the chain: modules, members and payment runs. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { CONFIG, confirm, voteAt } from './host-operations.ts'
 import type { OperationKind, Scene, Stage } from './kinds.ts'
 import { within } from './process.ts'
@@ -9,8 +8,6 @@ import { CONTROL_PLANE, CommandFailed, NETWORK, type World } from './world.ts'
 
 const PAYROLL = { lines: 150, paidFirst: 5, triesMax: 3 }
 const STRANGER_CALLS = 6
-/** A running node loads an installed module within a second. */
-const LOAD_MS_MAX = 3_000
 
 export const LEDGER_OPERATIONS: Readonly<Record<string, OperationKind>> = {
   module: { targets: [], only: 'ledger', lasts: true, stages: newModule },
@@ -37,15 +34,9 @@ function newModule({ world, hosts, clients }: Scene): readonly Stage[] {
   world.modules.push(file)
   const install = hosts.map((host) => () => world.mustOn(host, 'application', 'install', file, ...CONFIG))
   const isInForce = async () => (await clients!.call('which')) === name
-  const module = sha256(readFileSync(file))
-  const isLoaded = async () =>
-    (await world.statuses()).every(({ application }) => application?.installed.includes(module))
   return [
     ...install,
-    async () => {
-      await within(LOAD_MS_MAX, isLoaded)
-      await voteAt(world, (at) => ['application', 'vote', file, '--at', at], isInForce)
-    },
+    () => voteAt(world, (at) => ['application', 'vote', file, '--at', at], isInForce),
     // The first call fills the cache, and the next one makes it stale.
     async () => {
       for (const action of ['raise', 'charge', 'raise']) await clients!.call(action)

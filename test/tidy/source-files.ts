@@ -47,6 +47,7 @@ export function filesImportedBy({ path, text }: SourceFile): string[] {
 /** Null for a package of others. */
 export function importedFile(importer: string, specifier: string): string | null {
   if (specifier.startsWith('.')) return posix.join(posix.dirname(importer), specifier)
+  // No template here: for the keys of `.ci/full`, one that ends in an extension names every file with it.
   return specifier.startsWith('@baton/shared/') ? specifier.replace(/^@baton.shared(.*)/, 'shared/src$1.ts') : null
 }
 

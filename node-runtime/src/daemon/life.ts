@@ -161,12 +161,7 @@ async function build(
     copies,
     watchForks(node, () => later.forks),
   )
-  const snapshots = openSnapshots(
-    node,
-    copies,
-    () => restart('taken'),
-    () => disk.isShort,
-  )
+  const snapshots = openSnapshots(node, copies, () => restart('taken'), disk)
   const { neededByPeers } = snapshots
   const ofDisk = { room: () => disk.roomToShrink, isDiskShort: () => disk.isShort }
   if (config.retention !== null) new Dropper(node, config.retention, { copies, ...ofDisk, neededByPeers })

@@ -47,7 +47,7 @@ function makeMove(play: Play, move: Move): void {
   const hasOldNode = play.hosts.some(({ memory }) => memory === 'none')
   // A node of 0.5.0 shows no bars, so only the disk of another node can have them.
   const canShowBars = play.hosts.some(({ memory, wiped }) => memory !== 'none' && !wiped)
-  const mayLoseBars = hasOldNode && (play.needsOperator || !canShowBars)
+  const mayLoseBars = hasOldNode && !canShowBars
   const isRestored = () => play.deciding === last && !isFrozen(last.state.registry)
   play.run(500)
   if ((play.needsOperator || hasOldNode) && !play.run(1_000, isRestored)) {

@@ -2,7 +2,7 @@ import { rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { DAY_MS, DiskGrowth } from '../../../node-runtime/src/daemon/host/disk-growth.ts'
-import { type DiskFigures, levelOf, roomOf } from '../../../node-runtime/src/daemon/host/disk-level.ts'
+import { type DiskFigures, levelOf, roomOf, spareRoom } from '../../../node-runtime/src/daemon/host/disk-level.ts'
 import { DiskRoomWatch, isShort } from '../../../node-runtime/src/daemon/host/disk-room.ts'
 import { watchFullPeers } from '../../../node-runtime/src/daemon/host/full-peers.ts'
 import { answerCanStop, TURN_MS } from '../../../node-runtime/src/daemon/status/can-stop.ts'
@@ -145,6 +145,19 @@ test('[LM7] a node with many free pages looks before each step, also when a flus
   }
   expect([MIB, 0.4 * GB].map(stopsAfter)).toEqual([0, 1])
   expect(node.alerts.reasons()).toMatchObject([{ why: expect.stringContaining('would not be enough') }])
+})
+
+test('[LM7] earlier blocks fit only beside the reserve, however many free pages the tables have', () => {
+  const disk = diskWith({ free: 10 * MIB, reusable: 50 * GB })
+  expect([disk, { ...disk, reserve: RESERVE / 2 }].map(spareRoom)).toEqual([10 * MIB, 10 * MIB - RESERVE / 2])
+  const folder = temporaryFolder()
+  const space = () => ({ usedBytes: 0, reusableBytes: statfsSync(folder).bavail * statfsSync(folder).bsize - 0.5 * GB })
+  useLimits({ diskFloorBytes: 0, diskReservePart: 1e-9 })
+  const node = testNode({ config: { dataFolder: folder }, store: { ...AT_REST, space } })
+  const watch = new DiskRoomWatch(node, () => undefined)
+  watch.look()
+  const write = { kind: 'state', key: 'key', value: new Uint8Array(MIB) } as const
+  expect([1, 1_000].map((count) => watch.fits(Array(count).fill(write)))).toEqual([true, false])
 })
 
 test('[LM7] a node that stopped for a step that did not fit goes on only when that step fits', () => {

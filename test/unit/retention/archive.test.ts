@@ -134,7 +134,7 @@ test('[AR4] a node is filled from an archive, also past a damaged file', SLOWLY,
     links: () => ({ open: () => [] }),
     driver: { commitExecuted() {} },
   })
-  new HistoryFetcher(node, undefined as never)
+  new HistoryFetcher(node, undefined as never, { fits: () => true })
   startJobs(node)
   await vi.waitUntil(() => readHistoryPlace(store) === null, SLOWLY)
   store.commit()

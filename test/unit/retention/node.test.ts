@@ -1,5 +1,5 @@
 /** The parts of the daemon that carry a retention out. */
-import { mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -10,6 +10,7 @@ import { droppedBlocks } from '@baton/shared/core/chain/retention/dropping'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { trustWith } from '../../../node-runtime/src/client/proof-file.ts'
 import { numberOf } from '../../../node-runtime/src/daemon/chain/api-thread/index-terms.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
 import { watchArchiveGaps } from '../../../node-runtime/src/daemon/chain/archive/archive-gaps.ts'
@@ -19,6 +20,7 @@ import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/cha
 import { fetchKeptBlocks } from '../../../node-runtime/src/daemon/chain/snapshots/kept-blocks.ts'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { StoredFolder } from '../../../node-runtime/src/daemon/store/stored-folder.ts'
 import { takeBackup } from '../../../node-runtime/src/operator/backup/take-backup.ts'
 import { useLimits } from '../../support/limits.ts'
@@ -26,11 +28,13 @@ import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { startedJobs } from '../../support/started-jobs.ts'
 import { startJobs, testNode } from '../../support/test-node.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
+import { linkedTo } from '../daemon/snapshots/donor.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, filesIn, portsOf } from './archived.ts'
 import { changingChain, dropSome, freshFolder } from './long-chain.ts'
 
 const SLOWLY = { timeout: 60_000 }
+const ROOMY = { isShort: false, fits: () => true }
 
 beforeEach(() => useLimits({ blocksKept: 2, indexPart: 4 }))
 
@@ -155,7 +159,7 @@ test('[RT9] a node says that it lacks kept blocks, and raises an alert while no 
     links: () => ({ open: () => [{ node: 'c2-n1', protocol: 99, certificate: {} }] }),
   })
   const [copies, ask] = [{ firstOf: () => 1, lacksKeptBlocks: false }, vi.fn(async () => new Uint8Array())]
-  fetchKeptBlocks(node, { ask } as never, copies, () => false)
+  fetchKeptBlocks(node, { ask } as never, copies, ROOMY)
   startJobs(node)
   await vi.waitUntil(() => ask.mock.calls.length > 0, SLOWLY)
   expect([copies.lacksKeptBlocks, node.alerts.reasons()]).toEqual([true, []])
@@ -165,6 +169,32 @@ test('[RT9] a node says that it lacks kept blocks, and raises an alert while no 
   await expect.poll(() => [copies.lacksKeptBlocks, node.alerts.reasons()], SLOWLY).toEqual([false, []])
 })
 
+test('[RT9, LM7] a node stores no kept blocks while its disk has no room for them, and says so', SLOWLY, async () => {
+  const genesis = await signedGenesis(4)
+  const { network, folder } = await changingChain(genesis)
+  const { chain, origin, notices: changes } = network
+  const donor = { folder, store: network.store, chain, origin, changes, ...(await trustWith(genesis, changes)) }
+  const own = freshFolder()
+  cpSync(folder, own, { recursive: true })
+  const store = openSqliteStore({ folder: own })
+  while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
+  store.flush()
+  const [first, clock, fits] = [firstBlock(store), { now: vi.fn(() => 0) }, vi.fn(() => false)]
+  const config = { retention: { keepMs: 1e9, keepBytes: null } }
+  const given = { store, clock, config, state: () => ({ chain }), driver: { commitExecuted() {} } }
+  const { node, questions, stop } = linkedTo(donor, undefined, given)
+  onTestFinished(() => stop().then(() => store.close()))
+  fetchKeptBlocks(node, questions, { firstOf: () => 1, lacksKeptBlocks: false }, { isShort: false, fits })
+  node.jobs.start()
+  await vi.waitUntil(() => fits.mock.calls.length > 0, SLOWLY)
+  clock.now.mockReturnValue(LIMITS.stuckAfterMs)
+  expect(node.alerts.reasons()).toEqual([{ code: 'history-stuck', why: expect.stringContaining('no room') }])
+  expect(firstBlock(store)).toBe(first)
+  fits.mockReturnValue(true)
+  await expect.poll(() => firstBlock(store), SLOWLY).toBeLessThan(first)
+  expect(node.alerts.reasons()).toEqual([])
+})
+
 test('[RT9] a node fetches no dropped block again before the flush has removed it', SLOWLY, async () => {
   const { store, chain } = await records()
   while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
@@ -172,7 +202,7 @@ test('[RT9] a node fetches no dropped block again before the flush has removed i
   const config = { retention: { keepMs: 1e9, keepBytes: null } }
   const node = testNode({ store, config, state: () => ({ chain }), links: () => ({ open }) })
   const ask = vi.fn(async () => new Uint8Array())
-  fetchKeptBlocks(node, { ask } as never, { firstOf: () => 1, lacksKeptBlocks: false }, () => false)
+  fetchKeptBlocks(node, { ask } as never, { firstOf: () => 1, lacksKeptBlocks: false }, ROOMY)
   startJobs(node)
   await vi.waitUntil(() => open.mock.calls.length > 2, SLOWLY)
   expect([store.block(1 as Height) === null, ask.mock.calls.length]).toEqual([false, 0])
@@ -193,7 +223,7 @@ test('[RT9, RT4] a time in which the chain stood does not end the promise', SLOW
   const links = () => ({ open: () => [{ node: 'c2-n1', protocol: 99, certificate: {} }] })
   const node = testNode({ store, config: { retention: { keepMs, keepBytes: null } }, state: () => ({ chain }), links })
   const copies = { firstOf: () => 1, lacksKeptBlocks: false }
-  fetchKeptBlocks(node, { ask: async () => new Uint8Array() } as never, copies, () => false)
+  fetchKeptBlocks(node, { ask: async () => new Uint8Array() } as never, copies, ROOMY)
   startJobs(node)
   await expect.poll(() => copies.lacksKeptBlocks, { timeout: 20_000 }).toBe(true)
 })

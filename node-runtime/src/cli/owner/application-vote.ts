@@ -39,7 +39,7 @@ export async function applicationVote(file: string, options: Options['applicatio
   const { at, yes = false, json = false } = options
   const genesis = loadGenesis(options.genesis)
   const { hash: module } = readModuleFile(file)
-  const { urls, status, nodes } = await surveyUntilLoaded(options.url, module)
+  const { urls, status, nodes } = await surveyUntilLoaded(options.url, module, yes)
   const { version } = status.rules ?? OLD_PROGRAM
   if (version < 4) {
     throw new BatonError(
@@ -82,13 +82,14 @@ export async function applicationVote(file: string, options: Options['applicatio
 }
 
 /** A vote may follow `baton application install` at once. */
-async function surveyUntilLoaded(url: Parameters<typeof surveyNodes>[0], module: Hash) {
+async function surveyUntilLoaded(url: Parameters<typeof surveyNodes>[0], module: Hash, isOneEnough: boolean) {
   const end = performance.now() + LOADING.waitMs
   for (;;) {
     // A silent node makes a survey last longer, and the other answers are from its start.
     const isLast = performance.now() > end
     const survey = await surveyNodes(url)
-    if (isLast || holdersOf(module, survey.nodes).lack.length === 0) return survey
+    const { have, lack } = holdersOf(module, survey.nodes)
+    if (isLast || lack.length === 0 || (isOneEnough && have.length > 0)) return survey
     await sleep(LOADING.pauseMs)
   }
 }

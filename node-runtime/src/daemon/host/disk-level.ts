@@ -43,6 +43,11 @@ export function roomOf(disk: DiskFigures): number {
   return workRoom(disk) + disk.reusable - reserveFor(disk) - floorOf(disk)
 }
 
+/** What the node can spend on writes that may wait. They leave the reserve whole, and do not make the node full. */
+export function spareRoom(disk: DiskFigures): number {
+  return Math.min(roomOf(disk), workRoom(disk) - reserveFor(disk))
+}
+
 /**
  * @param coming what two copies of the writes that the tables lack will take
  * @param step the part of that which no redo file has yet

@@ -4,6 +4,7 @@ import { statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import type { DiskStatus } from '../../api/node-service.ts'
 import { addToReserve, RESERVE_FILE } from '../../platform/files/reserve.ts'
 import { daysText } from '../../platform/text/days.ts'
@@ -20,6 +21,7 @@ import {
   levelOf,
   reserveFor,
   roomOf,
+  spareRoom,
   workRoom,
 } from './disk-level.ts'
 
@@ -118,6 +120,13 @@ export class DiskRoomWatch {
     if (!this.isFull && (disk === null || roomOf(disk) >= this.#coming + COPIES.ofTransaction * waitingBytes))
       return null
     return `the disk of node ${this.#node.config.node} is nearly full, so it takes no new transactions`
+  }
+
+  /** Whether the node may store earlier blocks now. Their writes are no step of the machine, so no look comes before them. */
+  fits(writes: readonly LedgerWrite[]): boolean {
+    const parts = writes.flatMap((write) => Object.values(write).filter((part) => part instanceof Uint8Array))
+    const bytes = parts.reduce((sum, { length }) => sum + length, 0)
+    return !this.isFull && (this.#disk === null || spareRoom(this.#disk) >= this.#coming + COPIES.ofWrite * bytes)
   }
 
   /** Without figures, the level stays what it was. @param newStep as `step` of `levelOf` */

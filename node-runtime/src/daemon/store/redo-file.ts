@@ -14,6 +14,7 @@ import {
   existsSync,
   fdatasyncSync,
   fstatSync,
+  ftruncateSync,
   openSync,
   readFileSync,
   readSync,
@@ -156,6 +157,8 @@ export function prepareRedoFiles(folder: string, isCleared: boolean): void {
     try {
       if (!isCleared && fstatSync(file).size > 0) continue
       writeSync(file, Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0)
+      // LM7: the node may have stopped because this file took the last space.
+      ftruncateSync(file, HEAD_BYTES)
       fdatasyncSync(file)
     } finally {
       closeSync(file)

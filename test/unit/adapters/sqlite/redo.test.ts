@@ -68,6 +68,16 @@ test('[GU1] a commit of log entries changes only the redo file, and the next sta
   expect(entriesIn(killed())).toEqual(entries)
 })
 
+test('[LM7] a start gives back the space of the redo files', () => {
+  const { entries, commit, killed } = running()
+  commit(20, 10_000)
+  const folder = killed()
+  const store = openSqliteStore({ folder })
+  onTestFinished(() => store.close())
+  expect(store.load().entries).toEqual(entries)
+  for (const name of REDO_FILES) expect(statSync(join(folder, name)).size).toBeLessThan(10_000)
+})
+
 test('a full segment is flushed, and the redo files have a bounded size', () => {
   const { folder, entries, commit } = running({ segmentBytes: 10_000 })
   commit(8, 900)

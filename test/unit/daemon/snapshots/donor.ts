@@ -76,7 +76,7 @@ export async function fetchHistory(
 ): Promise<void> {
   const driver = { commitExecuted: () => isEnough() && node.jobs.stop() }
   const { node, questions, stop } = linkedTo(donor, undefined, { store, config: { history: {}, ...config }, driver })
-  const fetcher = new HistoryFetcher(node, questions)
+  const fetcher = new HistoryFetcher(node, questions, { fits: () => true })
   node.jobs.start()
   try {
     await waitFor('the earlier blocks', 20_000, () => !fetcher.isWanted || isEnough())

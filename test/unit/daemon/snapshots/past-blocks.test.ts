@@ -132,7 +132,7 @@ function linkedWith(donor: SqliteStore, store: SqliteStore) {
 }
 
 /** Fetches the blocks before `end` into a copy that lacks them. */
-function fetching(chain: typeof small, end: number) {
+function fetching(chain: typeof small, end: number, disk = { fits: () => true }) {
   const store = copyOf(chain, (database) => {
     database.exec(
       `DELETE FROM blocks WHERE height < ${end - 2}; UPDATE transactions SET receipt = x'' WHERE height < ${end}`,
@@ -140,7 +140,7 @@ function fetching(chain: typeof small, end: number) {
   })
   store.apply([writeHistoryPlace({ next: 1 as Height, changed: 0 as Height, end: end as Height })])
   const { link, node, questions } = linkedWith(copyOf(chain), store)
-  new HistoryFetcher(node, questions)
+  new HistoryFetcher(node, questions, disk)
   return { store, link }
 }
 
@@ -184,6 +184,16 @@ test('[HI5, LE20] history passes blocks of the largest size, and receipts that e
   expect(receipts.length * receipts[0]!.length).toBeGreaterThan(LIMITS.peerFrameBytes)
   expect(link.asked).toContain('piece')
 }, 60_000)
+
+test('[LM7] a node stores no earlier blocks while its disk has no room for them, and says so', SLOWLY, async () => {
+  let fits = false
+  const { store, link } = fetching(small, 4, { fits: () => fits })
+  await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([expect.stringContaining('no room')])
+  expect(store.block(1 as Height)).toBeNull()
+  fits = true
+  await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
+  expect(link.note).toHaveBeenLastCalledWith(null)
+})
 
 test('[HI1, HI2] history says why it cannot go on, and asks the peer that has failed again', async () => {
   const { store, link } = fetching(small, 4)

@@ -13,11 +13,12 @@ import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import { reasonOf } from '../../../platform/files/file-error.ts'
 import type { Pause } from '../../../platform/jobs.ts'
+import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import { ArchiveFolder } from '../archive/archive-folder.ts'
 import { inTurn } from '../archive/in-turn.ts'
 import { tokensAfter } from './certified-tokens.ts'
-import { fetchPastBlocks, PAST_BLOCK_PAUSES } from './past-blocks.ts'
+import { fetchPastBlocks, NO_ROOM, PAST_BLOCK_PAUSES } from './past-blocks.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
 
@@ -29,6 +30,9 @@ const ARCHIVE_PAUSE_MS = 5_000
 export class HistoryFetcher {
   readonly #node: Node
   readonly #questions: StateQuestions
+  readonly #disk: Pick<DiskRoomWatch, 'fits'>
+  /** The last page was not stored. */
+  #lacksRoom = false
   /** The token table after the last block that was fetched. */
   #tokens: TokenTable | null = null
   readonly #sources: Sources
@@ -36,8 +40,9 @@ export class HistoryFetcher {
   /** Why the archive has not given the next block, and when it is asked again. */
   #refusal: { readonly why: string; readonly dueAt: number } | null = null
 
-  constructor(node: Node, questions: StateQuestions) {
+  constructor(node: Node, questions: StateQuestions, disk: Pick<DiskRoomWatch, 'fits'>) {
     this.#node = node
+    this.#disk = disk
     this.#questions = questions
     this.#sources = new Sources(node, PAST_BLOCK_PAUSES)
     if (this.isWanted) node.job({ everyMs: PAUSE_MS }, () => this.#advance())
@@ -51,10 +56,15 @@ export class HistoryFetcher {
 
   async #advance(): Promise<Pause> {
     const { work, jobs, config } = this.#node
+    this.#lacksRoom = false
     const isFromArchive = await this.#tryArchive()
     const peer = isFromArchive ? undefined : this.#sources.next()
     const hasFetched = isFromArchive || (peer !== undefined && (await this.#tryWith(peer)))
     if (jobs.isStopped) return 'rest'
+    if (this.#lacksRoom) {
+      work.note('history', NO_ROOM.why)
+      return NO_ROOM.pauseMs
+    }
     const isQuiet = hasFetched || !this.isWanted || (config.retention && this.#refusal === null)
     work.note('history', isQuiet ? null : [this.#refusal?.why ?? [], this.#sources.obstacle].flat().join('; '))
     if (!this.isWanted) return 'rest'
@@ -130,6 +140,8 @@ export class HistoryFetcher {
     if (next >= place.end) writes.push(...(await this.#linkedWith(changed, (place.end - 1) as Height)))
     // RT9 may have moved the end meanwhile.
     if (this.#node.jobs.isStopped || !this.isWanted || readHistoryPlace(store)?.end !== place.end) return
+    this.#lacksRoom = !this.#disk.fits(writes)
+    if (this.#lacksRoom) return
     store.apply(writes)
     driver.commitExecuted()
     this.#tokens = tokens

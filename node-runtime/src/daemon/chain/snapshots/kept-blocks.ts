@@ -11,11 +11,12 @@ import { readHistoryPlace, writeHistoryPlace } from '@baton/shared/core/chain/st
 import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import type { LedgerWrite } from '@baton/shared/core/chain/store'
 import { setNow } from '@baton/shared/core/node/voters'
+import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import type { Copies } from '../retention/copies.ts'
 import { hasUnflushedDrops } from '../retention/dropper.ts'
 import { tokensAfter } from './certified-tokens.ts'
-import { fetchPastBlocks, fetchPastPage, PAST_BLOCK_PAUSES } from './past-blocks.ts'
+import { fetchPastBlocks, fetchPastPage, NO_ROOM, PAST_BLOCK_PAUSES } from './past-blocks.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
 
@@ -29,17 +30,18 @@ export function fetchKeptBlocks(
   node: Node,
   questions: StateQuestions,
   copies: Pick<Copies, 'firstOf' | 'lacksKeptBlocks'>,
-  isDiskShort: () => boolean,
+  disk: Pick<DiskRoomWatch, 'isShort' | 'fits'>,
 ): void {
   const { store, config, driver, jobs, log, links, clock } = node
   const sources = new Sources(node, PAST_BLOCK_PAUSES)
   let span: number = LIMITS.blockRange
   /** Since when every step has failed. */
   let failingSince: number | null = null
+  let lacksRoom = false
   node.alert('history-stuck', () =>
     failingSince === null || clock.now() - failingSince < LIMITS.stuckAfterMs
       ? null
-      : `this node lacks blocks that its retention is to keep: ${sources.obstacle}`,
+      : `this node lacks blocks that its retention is to keep: ${lacksRoom ? NO_ROOM.why : sources.obstacle}`,
   )
 
   const countedAge = () => ageOfFirst(store, setNow(node.state()).policy.heartbeatBlockMs)
@@ -48,7 +50,7 @@ export function fetchKeptBlocks(
   function wantedBefore(): Height | null {
     const { keepMs, keepBytes } = config.retention!
     const place = readHistoryPlace(store)
-    if (place === null || place.next > 1 || isDiskShort() || hasUnflushedDrops(store)) return null
+    if (place === null || place.next > 1 || disk.isShort || hasUnflushedDrops(store)) return null
     const since = (height: number) => node.state().chain.tip.time - (dateOf(sha256, store, height as Height) ?? 0)
     // RT4: a time in which the chain stood does not count. Both are upper bounds, so nothing is fetched that is due.
     const { ms, stepMs, upTo } = countedAge()
@@ -105,9 +107,11 @@ export function fetchKeptBlocks(
     if (end === null || peer === undefined) return PAUSE_MS.idle
     try {
       const writes = await writesOf(peer, Math.max(copies.firstOf(peer), end - 2 - span) as Height, end)
-      span = writes === null ? Math.ceil(span / 4) : Math.min(span + 1, 4 * LIMITS.blockRange)
+      lacksRoom = writes !== null && !disk.fits(writes)
+      span = writes === null || lacksRoom ? Math.ceil(span / 4) : Math.min(span + 1, 4 * LIMITS.blockRange)
       sources.served(peer)
-      failingSince = null
+      failingSince = lacksRoom ? (failingSince ?? clock.now()) : null
+      if (lacksRoom) return NO_ROOM.pauseMs
       if (writes === null || jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
       const later = countedAge()
       store.apply(writes)
@@ -116,6 +120,7 @@ export function fetchKeptBlocks(
       driver.commitExecuted()
     } catch (error) {
       const why = messageOf(error)
+      lacksRoom = false
       failingSince ??= clock.now()
       if (!jobs.isStopped && sources.failed(peer, why))
         log.warn({ event: 'history-refused', peer, why }, `earlier blocks cannot be fetched from ${peer}: ${why}`)

@@ -1,5 +1,6 @@
 /** The state of the chain and its earlier blocks, given to other nodes and taken from them (LE20). */
 
+import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import { catchUpObstacle } from '../../status/obstacles.ts'
 import type { Copies } from '../retention/copies.ts'
@@ -24,13 +25,13 @@ export interface Snapshots {
 }
 
 /** @param restart starts this node again, with the state that it has taken from a peer */
-export function openSnapshots(node: Node, copies: Copies, restart: () => void, isDiskShort: () => boolean): Snapshots {
+export function openSnapshots(node: Node, copies: Copies, restart: () => void, disk: DiskRoomWatch): Snapshots {
   const questions = new StateQuestions(node)
   const repair = new BlockRepair(node, questions)
-  const server = new StateServer(node, repair.failed, new LastBlock(node), isDiskShort)
+  const server = new StateServer(node, repair.failed, new LastBlock(node), () => disk.isShort)
   const taker = new StateTaker(node, questions, { restart, copies })
-  if (node.config.fetchHistory) new HistoryFetcher(node, questions)
-  if (node.config.fetchHistory && node.config.retention !== null) fetchKeptBlocks(node, questions, copies, isDiskShort)
+  if (node.config.fetchHistory) new HistoryFetcher(node, questions, disk)
+  if (node.config.fetchHistory && node.config.retention !== null) fetchKeptBlocks(node, questions, copies, disk)
   const isTaking = () => taker.isTaking
   node.work.watch('catch-up', catchUpObstacle(node.state, isTaking))
   return {
