@@ -211,6 +211,8 @@ async function build(
 }
 
 async function start(parts: Parts): Promise<void> {
+  // LM7: first, because it deletes the copies of a state that may have filled the disk.
+  parts.snapshots.start()
   parts.disk.look()
   await (parts.disk.isStopped ? startForRoom(parts) : startWhole(parts))
 }
@@ -225,19 +227,7 @@ async function startForRoom({ node, driver, api }: Parts): Promise<void> {
   node.log.error(fields, `node ${node.config.node} only answers reads until its disk has room`)
 }
 
-async function startWhole({
-  node,
-  stalls,
-  membership,
-  twins,
-  links,
-  engine,
-  mastership,
-  later,
-  snapshots,
-  status,
-  api,
-}: Parts) {
+async function startWhole({ node, stalls, membership, twins, links, engine, mastership, later, status, api }: Parts) {
   const { config, log, files } = node
   const height = tipHeight(node.state())
   const [{ port }] = await Promise.all([api.listen(), later.start()])
@@ -252,7 +242,6 @@ async function startWhole({
   membership.start()
   stalls.start()
   engine.start()
-  snapshots.start()
   status.availability.start()
   node.jobs.start()
   const addresses = {

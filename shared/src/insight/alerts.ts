@@ -376,9 +376,9 @@ const TABLE = {
     ...stuck('the earlier blocks cannot be fetched, so this node does not serve them', 'of-ledger'),
     fix: ['decide'],
     meaning:
-      'No peer gives the [earlier blocks](network/nodes.md#how-a-new-node-gets-the-chain). The message has the reason of each peer.',
+      'No peer gives the [earlier blocks](network/nodes.md#how-a-new-node-gets-the-chain), or the disk lacks room for them. The message says which.',
     remedy:
-      'Start a node that has all blocks. [Upgrade](upgrade/older-versions.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](storage/archives.md#fill-a-node), or set `history.fetch = false`.',
+      'Free space, or start a node that has all blocks. [Upgrade](upgrade/older-versions.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](storage/archives.md#fill-a-node), or set `history.fetch = false`.',
   },
   'archive-stuck': {
     ...stuck('this node cannot archive its blocks, so it drops none of them'),

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import { type RunningNode, runNode } from '../../../node-runtime/src/daemon/run-node.ts'
+import { STATE_FILE } from '../../../node-runtime/src/daemon/store/state-file.ts'
 import { addressesOfPorts } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork, type NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
@@ -206,6 +207,20 @@ test('[LM7] while others write on, a node stops once before its reserve is used 
   await expect.poll(state, SLOWLY).not.toMatch(/full|stopped/)
   expect([count('fail-stop'), count('start-waits')]).toEqual([0, 0])
 }, 180_000)
+
+test('[LM7] a node whose disk is full of an unfinished copy of a state deletes that, and starts whole', async () => {
+  const { nodes, count, write, hasAll, start, stopInTurn } = await startCluster(1)
+  const small = nodes[0]!
+  await write()
+  await stopInTurn(small)
+  rmSync(join(small.dataFolder, RESERVE_FILE), { force: true })
+  const { bavail, bsize } = statfsSync(small.dataFolder)
+  appendFileSync(join(small.dataFolder, STATE_FILE), Buffer.alloc(bavail * bsize - 2 ** 20))
+  await start(small)
+  await write()
+  await expect.poll(hasAll, SLOWLY).toBe(true)
+  expect(count('waits-for-room')).toBe(0)
+}, 120_000)
 
 test('[LM7] a node that catches up on a full disk stops before its reserve is used up, and goes on when it has room', async () => {
   const { nodes, count, state, write, hasAll, start, stopInTurn } = await startCluster(1)

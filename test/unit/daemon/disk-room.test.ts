@@ -150,14 +150,27 @@ test('[LM7] a node with many free pages looks before each step, also when a flus
 test('[LM7] earlier blocks fit only beside the reserve, however many free pages the tables have', () => {
   const disk = diskWith({ free: 10 * MIB, reusable: 50 * GB })
   expect([disk, { ...disk, reserve: RESERVE / 2 }].map(spareRoom)).toEqual([10 * MIB, 10 * MIB - RESERVE / 2])
+})
+
+test('[LM7] earlier blocks need room for three copies, the pages of their ids, and the unflushed writes, on a disk that is not short', () => {
   const folder = temporaryFolder()
-  const space = () => ({ usedBytes: 0, reusableBytes: statfsSync(folder).bavail * statfsSync(folder).bsize - 0.5 * GB })
-  useLimits({ diskFloorBytes: 0, diskReservePart: 1e-9 })
-  const node = testNode({ config: { dataFolder: folder }, store: { ...AT_REST, space } })
-  const watch = new DiskRoomWatch(node, () => undefined)
+  // The database file must still grow by all that is free, but for 500 MB.
+  const unplaced = () => statfsSync(folder).bavail * statfsSync(folder).bsize - 0.5 * GB
+  let unflushed = 0
+  const space = () => ({ usedBytes: unplaced(), reusableBytes: 0 })
+  const store = { ...AT_REST, space, unflushedBytes: () => unflushed }
+  const watch = new DiskRoomWatch(testNode({ config: { dataFolder: folder }, store }), () => undefined)
+  const limits = { diskFloorBytes: 0, diskReservePart: 1e-9 }
+  useLimits({ ...limits, diskFreeBytes: 0 })
   watch.look()
-  const write = { kind: 'state', key: 'key', value: new Uint8Array(MIB) } as const
-  expect([1, 1_000].map((count) => watch.fits(Array(count).fill(write)))).toEqual([true, false])
+  const fits = (count: number, write: object) => watch.fits(Array(count).fill(write))
+  const [block, transaction] = [{ kind: 'block', bytes: new Uint8Array(MIB) }, { kind: 'transaction' }]
+  expect([fits(100, block), fits(200, block)]).toEqual([true, false])
+  expect([fits(70_000, transaction), fits(170_000, transaction)]).toEqual([true, false])
+  unflushed = 0.2 * GB
+  expect([fits(0, block), fits(100, block)]).toEqual([true, false])
+  useLimits({ ...limits, diskFreePart: 1, diskFreeBytes: 1e15 })
+  expect(fits(0, block)).toBe(false)
 })
 
 test('[LM7] a node that stopped for a step that did not fit goes on only when that step fits', () => {

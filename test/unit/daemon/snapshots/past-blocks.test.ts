@@ -132,7 +132,7 @@ function linkedWith(donor: SqliteStore, store: SqliteStore) {
 }
 
 /** Fetches the blocks before `end` into a copy that lacks them. */
-function fetching(chain: typeof small, end: number, disk = { fits: () => true }) {
+function fetching(chain: typeof small, end: number, disk = { fits: (_: readonly unknown[]) => true }) {
   const store = copyOf(chain, (database) => {
     database.exec(
       `DELETE FROM blocks WHERE height < ${end - 2}; UPDATE transactions SET receipt = x'' WHERE height < ${end}`,
@@ -187,7 +187,7 @@ test('[HI5, LE20] history passes blocks of the largest size, and receipts that e
 
 test('[LM7] a node stores no earlier blocks while its disk has no room for them, and says so', SLOWLY, async () => {
   let fits = false
-  const { store, link } = fetching(small, 4, { fits: () => fits })
+  const { store, link } = fetching(small, 4, { fits: (writes) => fits || writes.length === 0 })
   await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([expect.stringContaining('no room')])
   expect(store.block(1 as Height)).toBeNull()
   fits = true

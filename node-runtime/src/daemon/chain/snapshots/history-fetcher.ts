@@ -31,7 +31,6 @@ export class HistoryFetcher {
   readonly #node: Node
   readonly #questions: StateQuestions
   readonly #disk: Pick<DiskRoomWatch, 'fits'>
-  /** The last page was not stored. */
   #lacksRoom = false
   /** The token table after the last block that was fetched. */
   #tokens: TokenTable | null = null
@@ -56,12 +55,12 @@ export class HistoryFetcher {
 
   async #advance(): Promise<Pause> {
     const { work, jobs, config } = this.#node
-    this.#lacksRoom = false
-    const isFromArchive = await this.#tryArchive()
-    const peer = isFromArchive ? undefined : this.#sources.next()
+    this.#lacksRoom = !this.#disk.fits([])
+    const isFromArchive = !this.#lacksRoom && (await this.#tryArchive())
+    const peer = isFromArchive || this.#lacksRoom ? undefined : this.#sources.next()
     const hasFetched = isFromArchive || (peer !== undefined && (await this.#tryWith(peer)))
     if (jobs.isStopped) return 'rest'
-    if (this.#lacksRoom) {
+    if (this.#lacksRoom && this.isWanted) {
       work.note('history', NO_ROOM.why)
       return NO_ROOM.pauseMs
     }

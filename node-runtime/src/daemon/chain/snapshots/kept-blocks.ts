@@ -111,7 +111,7 @@ export function fetchKeptBlocks(
       span = writes === null || lacksRoom ? Math.ceil(span / 4) : Math.min(span + 1, 4 * LIMITS.blockRange)
       sources.served(peer)
       failingSince = lacksRoom ? (failingSince ?? clock.now()) : null
-      if (lacksRoom) return NO_ROOM.pauseMs
+      if (lacksRoom) return span > 1 ? PAUSE_MS.step : NO_ROOM.pauseMs
       if (writes === null || jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
       const later = countedAge()
       store.apply(writes)

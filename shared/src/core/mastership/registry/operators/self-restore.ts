@@ -121,7 +121,7 @@ function offerObstacle({ registry, hearing }: State, now: Instant): string | nul
     return `All nodes answer, but their disks lack something (${best?.doubt ?? 'no node has shown a grant'}): ${byHand}`
   const emptied = unwitnessed(restore, best)
   if (emptied.length === 0) return null
-  const unknown = `${named(emptied)} has lost its disk or doubts its grant. It may have been master alone, and no other member could tell`
+  const unknown = `${named(emptied)} may have been master alone, and no other member could tell. The cause is a lost disk or a doubted grant`
   return `All nodes answer, but ${unknown}. Put a lost disk back, or start the other members. Otherwise ${byHand}`
 }
 
