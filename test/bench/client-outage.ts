@@ -29,7 +29,7 @@ const LAYOUTS: readonly Layout[] = [
   { clusters: 1, preset: 'lan', majority: true },
   { clusters: 4, preset: 'lan', majority: false },
 ]
-/** Twelve nodes on two cores still have time to spare at this rate. */
+/** One cluster on two cores has time to spare at this rate. Twelve nodes have none. */
 const LIGHT_PER_SECOND = 50
 /** Longer than the grace time of an arbiter that has just started. */
 const BEFORE_MS = 3_000
