@@ -283,6 +283,8 @@ function fullParts(): readonly Part[] {
     { name: 'sites', runs: 'beside-any', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     {
       name: 'kubernetes',
+      // It rests between its scenes, but each write must end in time, and a demo beside it leaves no core for that.
+      runs: 'alone',
       needs: ['micromamba', 'kubernetes', 'etcd', 'promtool', 'iproute2', 'cometbft-0.38'],
       commands: ['node test/kubernetes/main.ts'],
     },

@@ -58,7 +58,8 @@ export class Kubelet {
       void api('POST', '/api/v1/persistentvolumes', { metadata: { name: uid }, spec: volume })
     })
     await watch('/api/v1/pods', (pod, isDeleted) => {
-      const { uid, name, deletionTimestamp } = pod.metadata
+      const { uid, deletionTimestamp } = pod.metadata
+      const name = `${pod.metadata.namespace}/${pod.metadata.name}`
       if (!this.#pods.has(uid) && pod.spec.nodeName !== undefined && !isDeleted) {
         // Neighbours remember the hardware address behind the address of a Service.
         if (!this.#macs.has(name)) this.#macs.set(name, 10 + this.#macs.size)
