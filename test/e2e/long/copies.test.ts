@@ -188,7 +188,7 @@ test('[RG8] a lost control plane comes back frozen from its backup and from what
 test('[RT11, RG8] with all disks and the control plane lost, an archive with blocks of a later master is kept across the new generation', {
   timeout: TEST_MS,
 }, async () => {
-  const { network, write, filesOf, at, has, archived, operate } = await member(2, { archives: true })
+  const { network, write, filesOf, at, has, archived } = await member(2, { archives: true })
   await archived('first')
   await network.node(N1).kill()
   await network.master('c1', 2)
@@ -202,7 +202,8 @@ test('[RT11, RG8] with all disks and the control plane lost, an archive with blo
   network.start(N1)
   network.start('c1-n2')
   await expect.poll(() => has(N1, 'last').catch(() => false), SOON).toBe(true)
-  await must(operate('restore', 'raise-generation', 'c1'))
+  const registry = async () => (await askArbiter(network, 'c1', (arbiter) => arbiter.status('c1'))).state
+  await expect.poll(registry, SOON).toMatchObject({ generation: 1, frozen: null })
   await write('after')
   await network.agreed()
   expect(await has('c1-n2', 'last')).toBe(true)
