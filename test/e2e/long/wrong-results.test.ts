@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { diagnose } from '@baton/shared/insight/diagnosis'
@@ -55,7 +55,25 @@ describe('a master whose application computes wrong results', () => {
     return events.filter(({ event }) => name === undefined || event.event === name)
   }
 
+  /** A wrong master misses votes too. If the others report 20 of them before it reports its results, the order comes sooner and does not bar it (NW5). */
+  async function countResultsFirst(): Promise<void> {
+    const { genesisFile, owners } = network.files
+    const [proposal, audit] = [join(network.folder, 'policy.json'), join(network.folder, 'audit.json')]
+    writeFileSync(audit, '{ "missedInARow": 1024 }')
+    const genesis = ['--genesis', genesisFile]
+    const node = [...genesis, '--url', network.node('c2-n1').files.apiAddress]
+    const proposed = await baton('policy', 'propose', ...node, '--audit', audit, '--out', proposal, '--json')
+    const sign = ['member', 'sign', proposal, ...genesis, '--fingerprint', JSON.parse(proposed.output).fingerprint]
+    const copies = owners.map(({ cluster }) => `${proposal}.${cluster}`)
+    for (const [at, { keyFile }] of owners.entries()) await baton(...sign, '--owner-key', keyFile, '--out', copies[at]!)
+    expect(await baton('member', 'submit', ...copies, ...node)).toMatchObject({ status: 0 })
+    const shown = async () =>
+      (await baton('policy', 'show', ...genesis, '--authority-url', network.authorityUrl)).output
+    await expect.poll(shown, { timeout: FOUND_MS_MAX }).toContain('audit.missedInARow: 1024')
+  }
+
   test('[NW4, NW5, RG9, GU4] is found by comparison and replaced automatically, exactly at the threshold, and the chain continues', async () => {
+    await countResultsFirst()
     await network.whole()
     const before = await network.master('c1')
     const { files } = network.node(before.name)
