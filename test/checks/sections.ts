@@ -280,7 +280,8 @@ function fullParts(): readonly Part[] {
     { name: 'members', runs: 'beside-any', files: long('members*') },
     { name: 'languages', needs: ['java', 'python-cryptography', 'nginx'], files: long('languages', 'subscribe*') },
     { name: 'java', needs: ['java', 'maven', 'python-cryptography'], files: java },
-    { name: 'sites', runs: 'beside-any', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
+    // They assert which side of a split goes on. A node that gets no processor for a second loses its place, and that changes the side.
+    { name: 'sites', runs: 'alone', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     {
       name: 'kubernetes',
       // It rests between its scenes, but each write must end in time, and a demo beside it leaves no core for that.
