@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { KnownNode, NodeStatus, RulesStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
@@ -153,15 +153,15 @@ c3 has voted for height 7000: only votes for the same height count together.
 describe('baton application vote', { timeout: TIMEOUT_MS }, () => {
   const MODULE = join(import.meta.dirname, '../../../node-runtime/samples/shipments/shipments-1.mjs')
 
-  /** The second node has loaded the module once it has been asked `times` times. */
-  function voteWhileLoading(times: number) {
+  /** @param hasLoaded is told which node is asked, and for which time */
+  function voteWhileLoading(hasLoaded: (node: number, asked: number) => boolean, ...more: string[]) {
     rules = rules.map((status) => ({ ...status!, version: 4, known: 4 }))
     const genesis = sha256(readFileSync(file('genesis.json')))
     for (const [at, service] of services.entries()) {
       const { status } = service
       let asked = 0
       service.status = () => {
-        const installed = at === 0 || ++asked > times ? [sha256(readFileSync(MODULE))] : []
+        const installed = hasLoaded(at, ++asked) ? [sha256(readFileSync(MODULE))] : []
         return { ...status(), genesis, application: { first: null, agreed: [], votes: {}, installed } }
       }
     }
@@ -171,16 +171,22 @@ describe('baton application vote', { timeout: TIMEOUT_MS }, () => {
       return { ...answer, receipt: { ...answer.receipt, data: { member: 'c1', same: 1, needed: 3 } } } as never
     }
     const options = ['--at', '9000', '--genesis', file('genesis.json'), '--url', url(0), ...owner('c1')]
-    return runBaton(['application', 'vote', MODULE, ...options])
+    return runBaton(['application', 'vote', MODULE, ...options, ...more])
   }
 
   it('[LE38] waits for a node that has not yet loaded a module that was just installed', async () => {
-    expect(await voteWhileLoading(2)).toMatchObject({ status: 0, stderr: '' })
+    expect(await voteWhileLoading((node, asked) => node === 0 || asked > 2)).toMatchObject({ status: 0, stderr: '' })
     expect(sent()).toMatchObject([{ actions: [{ kind: 'vote-application', from: 9_000 }] }])
   })
 
+  it('[LE38] with --yes, waits for no second node', async () => {
+    const hasLoaded = vi.fn((node: number) => node === 0)
+    expect(await voteWhileLoading(hasLoaded, '--yes')).toMatchObject({ status: 0 })
+    expect(hasLoaded.mock.calls.filter(([node]) => node === 1)).toHaveLength(1)
+  })
+
   it('[LE38] refuses when a node does not get the module', async () => {
-    expect((await voteWhileLoading(Infinity)).stderr).toContain('c2-n1 lack the module')
+    expect((await voteWhileLoading((node) => node === 0)).stderr).toContain('c2-n1 lack the module')
     expect(sent()).toEqual([])
   })
 })

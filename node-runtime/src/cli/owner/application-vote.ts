@@ -1,6 +1,5 @@
 /** `baton application vote` (LE38): the owner of a cluster names a module and its first height. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { factsOf } from '../../client/chain-facts.ts'
@@ -11,6 +10,7 @@ import { print, printJson } from '../../platform/program/command-io.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
+import { lookUntil } from '../operate/look-until.ts'
 import { holdersOf } from './application-show.ts'
 import type { Options } from './commands.ts'
 import {
@@ -29,7 +29,7 @@ import { surveyNodes } from './rules/survey-nodes.ts'
 /** Blocks in which the other members can vote, and operators can see an alert. */
 const LEAST_AHEAD = 100
 /** A node looks for new modules once a second, and then loads them. */
-const LOADING = { waitMs: 3_000, pauseMs: 500 }
+const LOADING_MS = 3_000
 
 /**
  * Asks all nodes first, because one without the module stops at that height.
@@ -83,15 +83,13 @@ export async function applicationVote(file: string, options: Options['applicatio
 
 /** A vote may follow `baton application install` at once. */
 async function surveyUntilLoaded(url: Parameters<typeof surveyNodes>[0], module: Hash, isOneEnough: boolean) {
-  const end = performance.now() + LOADING.waitMs
-  for (;;) {
-    // A silent node makes a survey last longer, and the other answers are from its start.
-    const isLast = performance.now() > end
+  const loaded = await lookUntil(LOADING_MS, async () => {
     const survey = await surveyNodes(url)
     const { have, lack } = holdersOf(module, survey.nodes)
-    if (isLast || lack.length === 0 || (isOneEnough && have.length > 0)) return survey
-    await sleep(LOADING.pauseMs)
-  }
+    return lack.length === 0 || (isOneEnough && have.length > 0) ? survey : null
+  })
+  // A silent node makes a survey last longer, and the other answers are from its start.
+  return loaded ?? (await surveyNodes(url))
 }
 
 function checkVote(module: Hash, at: number, height: number, nodes: readonly Surveyed[]): void {
