@@ -1,7 +1,9 @@
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { raiseGeneration } from '../../../node-runtime/src/cli/operate/restore.ts'
+import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { baton, type EndedCommand } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
@@ -91,6 +93,20 @@ test('[RG8, RG13, GU2, ID7] an old copy of a control plane grants nothing while 
   expect(await load.judge()).toMatchObject(NOTHING_WRONG)
   expect(load.failures).toEqual([])
 })
+
+test('[RG8, RG13] raise-generation takes the next generation if the registry takes the one that it has read', async () => {
+  await makeOwnerToken('c3')
+  const { status } = AuthorityClient.prototype
+  vi.spyOn(AuthorityClient.prototype, 'status').mockImplementationOnce(async function (this: AuthorityClient, cluster) {
+    const read = await status.call(this, cluster)
+    expect(await as('c3', 'restore', 'raise-generation', 'c3', '--yes')).toMatchObject({ status: 0 })
+    return read
+  })
+  await raiseGeneration('c3', { authorityUrl: network.authorityUrl, token: tokenOf('c3'), yes: true })
+  await expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation: 2, frozen: null })
+  const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '2', '--yes')
+  expect(given).toMatchObject({ status: 65, errors: expect.stringContaining('must be above 2') })
+}, 90_000)
 
 /** The output of `baton explain` as soon as it contains `text`. */
 function explained(cluster: string, text: string): Promise<string> {

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
+import type { AuthorityClient } from '../../client/authority-client.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions, Options } from './commands.ts'
 import { connectAndPerform, perform } from './perform.ts'
@@ -15,19 +16,31 @@ export async function freeze(cluster: string, options: OperationOptions): Promis
 /** RG8. */
 export async function raiseGeneration(cluster: string, options: Options['restore']['raiseGeneration']): Promise<void> {
   await connected(options, async ({ client }) => {
-    const { state, nextGeneration } = await client.status(cluster)
-    const generation = options.to ?? nextGeneration ?? (state === null ? null : state.generation + 1)
-    if (generation === null) {
-      throw new BatonError('BAD_REQUEST', 'the registry is empty, so it cannot number the next generation', {
-        remedy: 'give --to N, higher than every generation that `baton status` shows',
-      })
-    }
-    const danger = `Generation ${generation} voids the recorded master and sync set: no node can take over until all have shown what they have stored.`
     const orders = (options.order ?? []).map((node) => {
       return { id: randomUUID(), node, cause: 'operator', why: options.reason ?? 'repeated in a restore' }
     })
-    const fields = { generation, bars: options.bar ?? [], orders }
-    await perform(client, { name: 'raise-generation', cluster, fields, danger }, options)
+    const raiseTo = async (generation: number) => {
+      const danger = `Generation ${generation} voids the recorded master and sync set: no node can take over until all have shown what they have stored.`
+      const fields = { generation, bars: options.bar ?? [], orders }
+      await perform(client, { name: 'raise-generation', cluster, fields, danger }, options)
+    }
+    if (options.to !== undefined) return raiseTo(options.to)
+    const generation = await nextGenerationOf(client, cluster)
+    await raiseTo(generation).catch(async (error: unknown) => {
+      // RG13: the registry may have taken that generation meanwhile, to restore itself.
+      const isTaken = error instanceof BatonError && error.message.includes('the generation must be above')
+      if (!isTaken) throw error
+      await raiseTo(await nextGenerationOf(client, cluster))
+    })
+  })
+}
+
+async function nextGenerationOf(client: AuthorityClient, cluster: string): Promise<number> {
+  const { state, nextGeneration } = await client.status(cluster)
+  if (nextGeneration !== undefined) return nextGeneration
+  if (state !== null) return state.generation + 1
+  throw new BatonError('BAD_REQUEST', 'the registry is empty, so it cannot number the next generation', {
+    remedy: 'give --to N, higher than every generation that `baton status` shows',
   })
 }
 
