@@ -284,7 +284,7 @@ function fullParts(): readonly Part[] {
     { name: 'sites', runs: 'alone', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     {
       name: 'kubernetes',
-      // It rests between its scenes, but each write must end in time, and a demo beside it leaves no core for that.
+      // It seems idle between its scenes, so other units would start beside it. But each of its writes must end in time.
       runs: 'alone',
       needs: ['micromamba', 'kubernetes', 'etcd', 'promtool', 'iproute2', 'cometbft-0.38'],
       commands: ['node test/kubernetes/main.ts'],
