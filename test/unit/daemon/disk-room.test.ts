@@ -152,7 +152,7 @@ test('[LM7] earlier blocks fit only beside the reserve, however many free pages 
   expect([disk, { ...disk, reserve: RESERVE / 2 }].map(spareRoom)).toEqual([10 * MIB, 10 * MIB - RESERVE / 2])
 })
 
-test('[LM7] earlier blocks need room for three copies, the pages of their ids, and the unflushed writes, on a disk that is not short', () => {
+test('[LM7] earlier blocks need room for three copies, the pages of their ids, and the unflushed writes, also on a short disk', () => {
   const folder = temporaryFolder()
   // The database file must still grow by all that is free, but for 500 MB.
   const unplaced = () => statfsSync(folder).bavail * statfsSync(folder).bsize - 0.5 * GB
@@ -170,7 +170,11 @@ test('[LM7] earlier blocks need room for three copies, the pages of their ids, a
   unflushed = 0.2 * GB
   expect([fits(0, block), fits(100, block)]).toEqual([true, false])
   useLimits({ ...limits, diskFreePart: 1, diskFreeBytes: 1e15 })
-  expect(fits(0, block)).toBe(false)
+  expect([watch.isShort, fits(1, block)]).toEqual([true, true])
+})
+
+test('[LM7] earlier blocks leave as much room again as a full node has', () => {
+  expect([3 * GB, 2 * GB, GB].map((free) => spareRoom(diskWith({ free })))).toEqual([GB, 0, -GB])
 })
 
 test('[LM7] a node that stopped for a step that did not fit goes on only when that step fits', () => {

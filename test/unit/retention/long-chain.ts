@@ -1,6 +1,6 @@
 /** A signed chain in a real database, with changes of its members and masters, whose node drops blocks. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -9,7 +9,7 @@ import type { ChainState } from '@baton/shared/core/chain/chain'
 import { type DropTerms, dropStep } from '@baton/shared/core/chain/retention/dropping'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { onTestFinished } from 'vitest'
-import type { SqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { openSqliteStore, type SqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { ownerOf } from '../../support/samples/signed-chain.ts'
 import { C1, C2, C3, SignedConsortium } from '../members/signed-consortium.ts'
@@ -18,6 +18,14 @@ export function freshFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'baton-retention-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   return folder
+}
+
+/** What a kill would leave now, after the next start and stop. */
+export function afterKill(folder: string): string {
+  const copy = freshFolder()
+  cpSync(folder, copy, { recursive: true })
+  openSqliteStore({ folder: copy }).close()
+  return copy
 }
 
 /** 25 blocks. `payment` is in the third. */

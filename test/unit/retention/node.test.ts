@@ -1,5 +1,5 @@
 /** The parts of the daemon that carry a retention out. */
-import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -18,6 +18,7 @@ import { requireOwnArchive } from '../../../node-runtime/src/daemon/chain/archiv
 import { Copies } from '../../../node-runtime/src/daemon/chain/retention/copies.ts'
 import { Dropper, type DropperPorts } from '../../../node-runtime/src/daemon/chain/retention/dropper.ts'
 import { fetchKeptBlocks } from '../../../node-runtime/src/daemon/chain/snapshots/kept-blocks.ts'
+import { NO_ROOM } from '../../../node-runtime/src/daemon/chain/snapshots/past-blocks.ts'
 import type { Node } from '../../../node-runtime/src/daemon/node.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
@@ -31,10 +32,10 @@ import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { linkedTo } from '../daemon/snapshots/donor.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
 import { archiveAll, filesIn, portsOf } from './archived.ts'
-import { changingChain, dropSome, freshFolder } from './long-chain.ts'
+import { afterKill, changingChain, dropSome, freshFolder } from './long-chain.ts'
 
 const SLOWLY = { timeout: 60_000 }
-const ROOMY = { isShort: false, fits: () => true }
+const ROOMY = { fits: () => true }
 
 beforeEach(() => useLimits({ blocksKept: 2, indexPart: 4 }))
 
@@ -169,31 +170,43 @@ test('[RT9] a node says that it lacks kept blocks, and raises an alert while no 
   await expect.poll(() => [copies.lacksKeptBlocks, node.alerts.reasons()], SLOWLY).toEqual([false, []])
 })
 
-test('[RT9, LM7] a node stores no kept blocks while its disk has no room for them, and says so', SLOWLY, async () => {
-  const genesis = await signedGenesis(4)
-  const { network, folder } = await changingChain(genesis)
-  const { chain, origin, notices: changes } = network
-  const donor = { folder, store: network.store, chain, origin, changes, ...(await trustWith(genesis, changes)) }
-  const own = freshFolder()
-  cpSync(folder, own, { recursive: true })
-  const store = openSqliteStore({ folder: own })
-  while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
-  store.flush()
-  const [first, clock, fits] = [firstBlock(store), { now: vi.fn(() => 0) }, vi.fn(() => false)]
-  const config = { retention: { keepMs: 1e9, keepBytes: null } }
-  const given = { store, clock, config, state: () => ({ chain }), driver: { commitExecuted() {} } }
-  const { node, questions, stop } = linkedTo(donor, undefined, given)
-  onTestFinished(() => stop().then(() => store.close()))
-  fetchKeptBlocks(node, questions, { firstOf: () => 1, lacksKeptBlocks: false }, { isShort: false, fits })
-  node.jobs.start()
-  await vi.waitUntil(() => fits.mock.calls.length > 0, SLOWLY)
-  clock.now.mockReturnValue(LIMITS.stuckAfterMs)
-  expect(node.alerts.reasons()).toEqual([{ code: 'history-stuck', why: expect.stringContaining('no room') }])
-  expect(firstBlock(store)).toBe(first)
-  fits.mockReturnValue(true)
-  await expect.poll(() => firstBlock(store), SLOWLY).toBeLessThan(first)
-  expect(node.alerts.reasons()).toEqual([])
-})
+test.for([
+  ['no room at all', () => false],
+  ['no room for the smallest step', (writes: readonly unknown[]) => writes.length === 0],
+] as const)(
+  '[RT9, LM7] a node whose disk has %s says so, and neither stores kept blocks nor asks again',
+  SLOWLY,
+  async ([, room]) => {
+    const genesis = await signedGenesis(4)
+    const { network, folder } = await changingChain(genesis)
+    const { chain, origin, notices: changes } = network
+    const donor = { folder, store: network.store, chain, origin, changes, ...(await trustWith(genesis, changes)) }
+    const store = openSqliteStore({ folder: afterKill(folder) })
+    while (dropSome(store, chain, { excessBytes: 1e9 }) > 0);
+    store.flush()
+    const [first, clock] = [firstBlock(store), { now: vi.fn(() => 0) }]
+    const fits = vi.fn<(writes: readonly unknown[]) => boolean>(room)
+    const config = { retention: { keepMs: 1e9, keepBytes: null } }
+    const given = { store, clock, config, state: () => ({ chain }), driver: { commitExecuted() {} } }
+    const { node, questions, stop } = linkedTo(donor, undefined, given)
+    onTestFinished(() => stop().then(() => store.close()))
+    fetchKeptBlocks(node, questions, { firstOf: () => 1, lacksKeptBlocks: false }, { fits })
+    const ask = vi.spyOn(questions, 'ask')
+    node.jobs.start()
+    const isStuck = () => {
+      clock.now.mockReturnValue(clock.now() + LIMITS.stuckAfterMs)
+      return node.alerts.reasons().length > 0
+    }
+    await vi.waitUntil(isStuck, SLOWLY)
+    expect(node.alerts.reasons()).toEqual([{ code: 'history-stuck', why: expect.stringContaining(NO_ROOM) }])
+    const [asked, looks] = [ask.mock.calls.length, fits.mock.calls.length]
+    await vi.waitUntil(() => fits.mock.calls.length > looks + 1, SLOWLY)
+    expect([firstBlock(store), ask.mock.calls.length]).toEqual([first, asked])
+    fits.mockReturnValue(true)
+    await expect.poll(() => firstBlock(store), SLOWLY).toBeLessThan(first)
+    expect(node.alerts.reasons()).toEqual([])
+  },
+)
 
 test('[RT9] a node fetches no dropped block again before the flush has removed it', SLOWLY, async () => {
   const { store, chain } = await records()

@@ -1,5 +1,4 @@
 /** Retention on a real database, judged by `baton verify`. */
-import { cpSync } from 'node:fs'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { decidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
@@ -16,21 +15,13 @@ import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { signedGenesis } from '../../support/samples/signed-chain.ts'
 import { fetchHistory } from '../daemon/snapshots/donor.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
-import { changingChain, dropSome, freshFolder } from './long-chain.ts'
+import { afterKill, changingChain, dropSome, freshFolder } from './long-chain.ts'
 
 const SLOWLY = { timeout: 120_000 }
 const genesis = await signedGenesis(4)
 const verify = (folder: string) => verifyFolder(folder, { genesis, progress() {} })
 
 beforeEach(() => useLimits({ blocksKept: 2, droppedBlocks: 5 }))
-
-/** What a kill would leave now, after the next start and stop. */
-function afterKill(folder: string): string {
-  const copy = freshFolder()
-  cpSync(folder, copy, { recursive: true })
-  openSqliteStore({ folder: copy }).close()
-  return copy
-}
 
 test('[RT2] after each step, a killed node has a folder that verifies from genesis', SLOWLY, async () => {
   const { network, folder } = await changingChain(genesis)

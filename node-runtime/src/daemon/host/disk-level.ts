@@ -17,6 +17,8 @@ export interface DiskFigures {
 /** `full`: the node takes no new transactions. `stopped`: it stores no blocks either, and keeps what is left to drop old ones. */
 export type DiskLevel = 'open' | 'full' | 'stopped'
 
+/** Of the database. The journal holds each page that a write changes. */
+export const PAGE_BYTES = 4_096
 /** A node that was full begins again with so much more than the floor. */
 const AGAIN = 1.25
 /** Parts of the reserve: the room for new rows below which a node stops, and the room for its journal below which it is full, or stops. */
@@ -43,9 +45,9 @@ export function roomOf(disk: DiskFigures): number {
   return workRoom(disk) + disk.reusable - reserveFor(disk) - floorOf(disk)
 }
 
-/** What the node can spend on writes that may wait. They leave the reserve whole, and do not make the node full. */
+/** What the node can spend on writes that may wait. They leave the reserve whole, and a second floor for transactions. */
 export function spareRoom(disk: DiskFigures): number {
-  return Math.min(roomOf(disk), workRoom(disk) - reserveFor(disk))
+  return Math.min(roomOf(disk) - floorOf(disk), workRoom(disk) - reserveFor(disk))
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   droppingHelps,
   floorOf,
   levelOf,
+  PAGE_BYTES,
   reserveFor,
   roomOf,
   spareRoom,
@@ -39,8 +40,6 @@ const LOOK = { ms: 1_000, nearMs: 100, nearBytes: 1e9, afterBytes: 64 * 1024 } a
 const RESERVE_STEP = { least: 64 * 1024, most: 8 * 2 ** 20, leftFree: 2 ** 20 } as const
 /** A write is in the journal and in the database for a while. A transaction is written as a log entry, in its block, and into the state. A fetched block is also in a redo file. */
 const COPIES = { ofWrite: 2, ofTransaction: 3, ofFetched: 3 } as const
-/** The id of a transaction changes a page of an index, which the journal then holds. */
-const PAGE_BYTES = 4_096
 /** A forecast raises the alert only if it reaches at most so many times as far as was measured. */
 const FORESIGHT = 100
 const REMEDY = 'Free space, use a larger disk, or let the node drop old blocks: keep or keepSize under [history]'
@@ -130,8 +129,9 @@ export class DiskRoomWatch {
     const bytes = parts.reduce((sum, { length }) => sum + length, 0)
     const disk = this.#disk
     if (disk === null) return !this.isFull
+    // The id of each transaction changes a page of an index.
     const indexBytes = Math.min(disk.used, PAGE_BYTES * writes.filter(({ kind }) => kind === 'transaction').length)
-    return !this.isShort && spareRoom(disk) >= this.#coming + COPIES.ofFetched * bytes + indexBytes
+    return !this.isFull && spareRoom(disk) >= this.#coming + COPIES.ofFetched * bytes + indexBytes
   }
 
   /** Without figures, the level stays what it was. @param newStep as `step` of `levelOf` */

@@ -1,6 +1,6 @@
 /** Earlier and damaged blocks come from a peer: real databases, keys, certificates and frames. */
 
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -25,14 +25,17 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { scanBlocks } from '../../../../node-runtime/src/daemon/chain/api-thread/block-scan.ts'
 import { BlockRepair } from '../../../../node-runtime/src/daemon/chain/snapshots/block-repair.ts'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
+import { NO_ROOM } from '../../../../node-runtime/src/daemon/chain/snapshots/past-blocks.ts'
 import { ServedBlocks } from '../../../../node-runtime/src/daemon/chain/snapshots/served-blocks.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 import { StateServer } from '../../../../node-runtime/src/daemon/chain/snapshots/state-server.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/chain/verification/credentials.ts'
+import { DiskRoomWatch } from '../../../../node-runtime/src/daemon/host/disk-room.ts'
 import type { Node } from '../../../../node-runtime/src/daemon/node.ts'
 import type { Work } from '../../../../node-runtime/src/daemon/status/background-work.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { Jobs } from '../../../../node-runtime/src/platform/jobs.ts'
+import { useLimits } from '../../../support/limits.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
 import { startJobs, testNode } from '../../../support/test-node.ts'
@@ -132,7 +135,7 @@ function linkedWith(donor: SqliteStore, store: SqliteStore) {
 }
 
 /** Fetches the blocks before `end` into a copy that lacks them. */
-function fetching(chain: typeof small, end: number, disk = { fits: (_: readonly unknown[]) => true }) {
+function fetching(chain: typeof small, end: number, disk: Pick<DiskRoomWatch, 'fits'> = { fits: () => true }) {
   const store = copyOf(chain, (database) => {
     database.exec(
       `DELETE FROM blocks WHERE height < ${end - 2}; UPDATE transactions SET receipt = x'' WHERE height < ${end}`,
@@ -188,12 +191,32 @@ test('[HI5, LE20] history passes blocks of the largest size, and receipts that e
 test('[LM7] a node stores no earlier blocks while its disk has no room for them, and says so', SLOWLY, async () => {
   let fits = false
   const { store, link } = fetching(small, 4, { fits: (writes) => fits || writes.length === 0 })
-  await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([expect.stringContaining('no room')])
-  expect(store.block(1 as Height)).toBeNull()
+  await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([NO_ROOM])
+  const [asked, noted] = [link.asked.length, link.note.mock.calls.length]
+  await vi.waitUntil(() => link.note.mock.calls.length > noted, SLOWLY)
+  expect([store.block(1 as Height), link.asked.length]).toEqual([null, asked])
   fits = true
   await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
   expect(link.note).toHaveBeenLastCalledWith(null)
 })
+
+test(
+  '[LM7] on a real disk that is short, earlier blocks wait only while they would leave too little',
+  SLOWLY,
+  async () => {
+    const { bavail, bsize } = statfsSync(folder)
+    const short = { diskFreePart: 1, diskFreeBytes: 1e15, diskFloorPart: 1, diskReservePart: 1e-9 }
+    useLimits({ ...short, diskFloorBytes: 0.75 * bavail * bsize })
+    const disk = new DiskRoomWatch(testNode({ config: { dataFolder: folder }, store: copyOf(small) }), () => undefined)
+    disk.look()
+    const { store, link } = fetching(small, 4, disk)
+    await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([NO_ROOM])
+    expect([disk.isFull, link.asked]).toEqual([false, []])
+    useLimits({ ...short, diskFloorBytes: 0 })
+    await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
+    expect(disk.isShort).toBe(true)
+  },
+)
 
 test('[HI1, HI2] history says why it cannot go on, and asks the peer that has failed again', async () => {
   const { store, link } = fetching(small, 4)

@@ -17,6 +17,7 @@ import { setNow } from '@baton/shared/core/node/voters'
 import type { Pause } from '../../../platform/jobs.ts'
 import { sizeText } from '../../../platform/text/size.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
+import { PAGE_BYTES } from '../../host/disk-level.ts'
 import type { DiskRoom } from '../../host/disk-room.ts'
 import type { Node } from '../../node.ts'
 import type { Copies } from './copies.ts'
@@ -39,8 +40,8 @@ const FLUSH_POLL_MS = 200
 /** AR7: an older check of the archive lets no block go. */
 const ARCHIVE_CHECK_MS = 15_000
 const SOURCE = 'retention'
-/** Dropping a transaction or a block changes up to two pages of the tables, which the journal holds. */
-const JOURNAL_BYTES = 8_192
+/** Dropping a transaction or a block changes up to two pages of the tables. */
+const JOURNAL_BYTES = 2 * PAGE_BYTES
 /** Of the free space, the journal of a round takes at most this part. */
 const JOURNAL_PART = 1 / 8
 

@@ -26,12 +26,14 @@ import type { StateQuestions } from './state-questions.ts'
 const PAUSE_MS = 20
 const LOOK_MS = 250
 const ARCHIVE_PAUSE_MS = 5_000
+const ROOM_PAUSE_MS = 1_000
 
 export class HistoryFetcher {
   readonly #node: Node
   readonly #questions: StateQuestions
   readonly #disk: Pick<DiskRoomWatch, 'fits'>
-  #lacksRoom = false
+  /** The page that did not fit on the disk. Nothing is fetched until it would. */
+  #refused: readonly LedgerWrite[] = []
   /** The token table after the last block that was fetched. */
   #tokens: TokenTable | null = null
   readonly #sources: Sources
@@ -55,15 +57,15 @@ export class HistoryFetcher {
 
   async #advance(): Promise<Pause> {
     const { work, jobs, config } = this.#node
-    this.#lacksRoom = !this.#disk.fits([])
-    const isFromArchive = !this.#lacksRoom && (await this.#tryArchive())
-    const peer = isFromArchive || this.#lacksRoom ? undefined : this.#sources.next()
+    if (this.isWanted && !this.#disk.fits(this.#refused)) {
+      work.note('history', NO_ROOM)
+      return ROOM_PAUSE_MS
+    }
+    this.#refused = []
+    const isFromArchive = await this.#tryArchive()
+    const peer = isFromArchive ? undefined : this.#sources.next()
     const hasFetched = isFromArchive || (peer !== undefined && (await this.#tryWith(peer)))
     if (jobs.isStopped) return 'rest'
-    if (this.#lacksRoom && this.isWanted) {
-      work.note('history', NO_ROOM.why)
-      return NO_ROOM.pauseMs
-    }
     const isQuiet = hasFetched || !this.isWanted || (config.retention && this.#refusal === null)
     work.note('history', isQuiet ? null : [this.#refusal?.why ?? [], this.#sources.obstacle].flat().join('; '))
     if (!this.isWanted) return 'rest'
@@ -139,8 +141,10 @@ export class HistoryFetcher {
     if (next >= place.end) writes.push(...(await this.#linkedWith(changed, (place.end - 1) as Height)))
     // RT9 may have moved the end meanwhile.
     if (this.#node.jobs.isStopped || !this.isWanted || readHistoryPlace(store)?.end !== place.end) return
-    this.#lacksRoom = !this.#disk.fits(writes)
-    if (this.#lacksRoom) return
+    if (!this.#disk.fits(writes)) {
+      this.#refused = writes
+      return
+    }
     store.apply(writes)
     driver.commitExecuted()
     this.#tokens = tokens

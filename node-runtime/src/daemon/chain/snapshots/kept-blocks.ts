@@ -30,18 +30,19 @@ export function fetchKeptBlocks(
   node: Node,
   questions: StateQuestions,
   copies: Pick<Copies, 'firstOf' | 'lacksKeptBlocks'>,
-  disk: Pick<DiskRoomWatch, 'isShort' | 'fits'>,
+  disk: Pick<DiskRoomWatch, 'fits'>,
 ): void {
   const { store, config, driver, jobs, log, links, clock } = node
   const sources = new Sources(node, PAST_BLOCK_PAUSES)
   let span: number = LIMITS.blockRange
   /** Since when every step has failed. */
   let failingSince: number | null = null
-  let lacksRoom = false
+  /** While the disk has no room: the smallest step, if that was fetched. Nothing is fetched until it would fit. */
+  let refused: readonly LedgerWrite[] | null = null
   node.alert('history-stuck', () =>
     failingSince === null || clock.now() - failingSince < LIMITS.stuckAfterMs
       ? null
-      : `this node lacks blocks that its retention is to keep: ${lacksRoom ? NO_ROOM.why : sources.obstacle}`,
+      : `this node lacks blocks that its retention is to keep: ${refused === null ? sources.obstacle : NO_ROOM}`,
   )
 
   const countedAge = () => ageOfFirst(store, setNow(node.state()).policy.heartbeatBlockMs)
@@ -50,7 +51,7 @@ export function fetchKeptBlocks(
   function wantedBefore(): Height | null {
     const { keepMs, keepBytes } = config.retention!
     const place = readHistoryPlace(store)
-    if (place === null || place.next > 1 || disk.isShort || hasUnflushedDrops(store)) return null
+    if (place === null || place.next > 1 || hasUnflushedDrops(store)) return null
     const since = (height: number) => node.state().chain.tip.time - (dateOf(sha256, store, height as Height) ?? 0)
     // RT4: a time in which the chain stood does not count. Both are upper bounds, so nothing is fetched that is due.
     const { ms, stepMs, upTo } = countedAge()
@@ -102,17 +103,25 @@ export function fetchKeptBlocks(
     copies.lacksKeptBlocks = links()
       .open()
       .some((one) => hasEarlier(one.node))
-    if (!copies.lacksKeptBlocks) failingSince = null
+    if (!copies.lacksKeptBlocks) [failingSince, refused] = [null, null]
+    else if (!disk.fits(refused ?? [])) {
+      refused ??= []
+      failingSince ??= clock.now()
+      return PAUSE_MS.idle
+    }
     const peer = sources.next(hasEarlier)
     if (end === null || peer === undefined) return PAUSE_MS.idle
     try {
       const writes = await writesOf(peer, Math.max(copies.firstOf(peer), end - 2 - span) as Height, end)
-      lacksRoom = writes !== null && !disk.fits(writes)
-      span = writes === null || lacksRoom ? Math.ceil(span / 4) : Math.min(span + 1, 4 * LIMITS.blockRange)
       sources.served(peer)
-      failingSince = lacksRoom ? (failingSince ?? clock.now()) : null
-      if (lacksRoom) return span > 1 ? PAUSE_MS.step : NO_ROOM.pauseMs
-      if (writes === null || jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
+      if (writes === null || !disk.fits(writes)) {
+        refused = writes && (span === 1 ? writes : [])
+        span = Math.ceil(span / 4)
+        return PAUSE_MS.step
+      }
+      span = Math.min(span + 1, 4 * LIMITS.blockRange)
+      failingSince = refused = null
+      if (jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
       const later = countedAge()
       store.apply(writes)
       const fetched = finish(countOn(sha256, { ...store, tip: () => end }, countedAge()))
@@ -120,7 +129,7 @@ export function fetchKeptBlocks(
       driver.commitExecuted()
     } catch (error) {
       const why = messageOf(error)
-      lacksRoom = false
+      refused = null
       failingSince ??= clock.now()
       if (!jobs.isStopped && sources.failed(peer, why))
         log.warn({ event: 'history-refused', peer, why }, `earlier blocks cannot be fetched from ${peer}: ${why}`)

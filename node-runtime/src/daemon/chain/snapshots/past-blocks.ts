@@ -11,8 +11,8 @@ import { accepted } from './accepted.ts'
 import type { StateQuestions } from './state-questions.ts'
 
 export const PAST_BLOCK_PAUSES: Pauses = { firstMs: 1_000, mostMs: LIMITS.stuckAfterMs }
-/** LM7: blocks that do not fit are fetched again after the pause. */
-export const NO_ROOM = { why: 'its disk has no room for them. Free space, or use a larger disk', pauseMs: 5_000 }
+/** LM7. */
+export const NO_ROOM = 'they would leave its disk too little room for new blocks. Free space, or use a larger disk'
 
 /** At least the block `from`, verified from genesis. @throws Error with what is wrong with the peer's answer */
 export async function fetchPastBlocks(
