@@ -7,6 +7,7 @@ import { apiCredentials } from '../client/api-credentials.ts'
 import { AuthorityClient } from '../client/authority-client.ts'
 import { reasonOf } from '../platform/files/file-error.ts'
 import { authorityUrlOf } from '../platform/http/authority-url.ts'
+import { printWarning } from '../platform/program/command-io.ts'
 import { readText } from '../platform/text/read-text.ts'
 import type { OperatorOptions } from './options.ts'
 import { plainHttpWarning } from './plain-http.ts'
@@ -28,8 +29,7 @@ export async function connected<Result>(
   const url = authorityUrlOf(options.authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '')
   const { text, operator } = operatorTokenIn(options.token ?? process.env.BATON_OPERATOR_TOKEN_FILE ?? '')
   for (const warning of [plainHttpWarning(url), tokenWarning(operator, Date.now())]) {
-    if (warning === null) continue
-    process.stderr.write(options.json ? `${JSON.stringify({ warning })}\n` : `warning: ${warning}\n`)
+    if (warning !== null) printWarning(warning, options)
   }
   const client = new AuthorityClient({ url, network: operator.network, token: text, ...caOf(apiCredentials()) })
   try {

@@ -94,18 +94,25 @@ test('[RG8, RG13, GU2, ID7] an old copy of a control plane grants nothing while 
   expect(load.failures).toEqual([])
 })
 
-test('[RG8, RG13] raise-generation takes the next generation if the registry takes the one that it has read', async () => {
+test('[RG8] if the registry reaches the generation that raise-generation has read, only --yes goes on to the next', async () => {
   await makeOwnerToken('c3')
   const { status } = AuthorityClient.prototype
-  vi.spyOn(AuthorityClient.prototype, 'status').mockImplementationOnce(async function (this: AuthorityClient, cluster) {
-    const read = await status.call(this, cluster)
-    expect(await as('c3', 'restore', 'raise-generation', 'c3', '--yes')).toMatchObject({ status: 0 })
-    return read
-  })
-  await raiseGeneration('c3', { authorityUrl: network.authorityUrl, token: tokenOf('c3'), yes: true })
-  await expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation: 2, frozen: null })
-  const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '2', '--yes')
-  expect(given).toMatchObject({ status: 65, errors: expect.stringContaining('must be above 2') })
+  const raiseLate = (options: { readonly yes?: true }) => {
+    vi.spyOn(AuthorityClient.prototype, 'status').mockImplementationOnce(async function (
+      this: AuthorityClient,
+      cluster,
+    ) {
+      const read = await status.call(this, cluster)
+      expect(await as('c3', 'restore', 'raise-generation', 'c3', '--yes')).toMatchObject({ status: 0 })
+      return read
+    })
+    return raiseGeneration('c3', { authorityUrl: network.authorityUrl, token: tokenOf('c3'), ...options })
+  }
+  await expect(raiseLate({})).rejects.toThrow('the registry has reached generation 1 meanwhile: nothing was done')
+  await raiseLate({ yes: true })
+  await expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation: 3, frozen: null })
+  const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '3', '--yes')
+  expect(given).toMatchObject({ status: 65, errors: expect.stringContaining('must be above 3') })
 }, 90_000)
 
 /** The output of `baton explain` as soon as it contains `text`. */

@@ -11,7 +11,7 @@ import { nodeUrls } from '../../client/node-urls.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
 import type { Proposal } from '../../operator/network/changes/change-file.ts'
 import { type DryRun, dryRun } from '../../operator/network/changes/dry-run.ts'
-import { printAside } from '../../platform/program/command-io.ts'
+import { printWarning } from '../../platform/program/command-io.ts'
 import type { NodeOptions } from './nodes.ts'
 
 /** A node knows of the late votes for a block after at most five seconds (AV1, AV2). */
@@ -28,8 +28,7 @@ export async function tryChange(proposal: Proposal, { url, json }: Pick<NodeOpti
   try {
     const unheard = proposal.change.what.kind === 'remove' ? await askUnheard(sources) : []
     const tried = dryRun(await sources.look(), proposal, unheard)
-    for (const warning of tried.refusal === null ? tried.warnings : [])
-      printAside(json === true ? JSON.stringify({ warning }) : `warning: ${warning}`)
+    for (const warning of tried.refusal === null ? tried.warnings : []) printWarning(warning, { json })
     return tried
   } finally {
     await sources.close()

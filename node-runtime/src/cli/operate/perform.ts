@@ -4,7 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, OperationAnswer } from '../../client/authority-client.ts'
-import { printJson, printLines } from '../../platform/program/command-io.ts'
+import { printJson, printLines, printWarning } from '../../platform/program/command-io.ts'
 import { confirm } from '../../platform/program/confirm.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions } from './commands.ts'
@@ -38,10 +38,7 @@ export async function perform(
   const before = seen === undefined ? null : (await client.status(cluster)).state
   const would = await client.operate(cluster, name, { ...fields, why, dryRun: true })
   const replaced = before === null || would.state?.version === before.version ? null : (replaces?.(before) ?? null)
-  if (replaced !== null) {
-    const warning = `this replaces ${replaced}`
-    process.stderr.write(`${options.json === true ? JSON.stringify({ warning }) : `warning: ${warning}`}\n`)
-  }
+  if (replaced !== null) printWarning(`this replaces ${replaced}`, options)
   if (options.dryRun === true) {
     report(would, true, options)
     return null

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { BatonError } from '@baton/shared/base/errors'
 import type { AuthorityClient } from '../../client/authority-client.ts'
+import { printWarning } from '../../platform/program/command-io.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions, Options } from './commands.ts'
 import { connectAndPerform, perform } from './perform.ts'
@@ -27,10 +28,17 @@ export async function raiseGeneration(cluster: string, options: Options['restore
     if (options.to !== undefined) return raiseTo(options.to)
     const generation = await nextGenerationOf(client, cluster)
     await raiseTo(generation).catch(async (error: unknown) => {
-      // RG13: the registry may have taken that generation meanwhile, to restore itself.
-      const isTaken = error instanceof BatonError && error.message.includes('the generation must be above')
-      if (!isTaken) throw error
-      await raiseTo(await nextGenerationOf(client, cluster))
+      if (!(error instanceof BatonError) || error.code !== 'BAD_REQUEST') throw error
+      // RG13: a registry that restores itself takes the same generation.
+      const next = await nextGenerationOf(client, cluster)
+      if (next <= generation) throw error
+      const reached = `the registry has reached generation ${next - 1} meanwhile`
+      if (options.yes !== true) {
+        const remedy = `check with \`baton explain ${cluster}\` whether it still needs this command`
+        throw new BatonError('BAD_REQUEST', `${reached}: nothing was done`, { remedy })
+      }
+      printWarning(reached, options)
+      await raiseTo(next)
     })
   })
 }

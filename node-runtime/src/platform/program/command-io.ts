@@ -65,6 +65,10 @@ export function printAside(line: string): void {
   process.stderr.write(`${oneLine(line)}\n`)
 }
 
+export function printWarning(warning: string, { json }: { readonly json?: boolean | undefined }): void {
+  printAside(json === true ? JSON.stringify({ warning }) : `warning: ${warning}`)
+}
+
 export function printJson(value: unknown): void {
   print(JSON.stringify(value))
 }
