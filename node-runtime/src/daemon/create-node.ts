@@ -46,6 +46,7 @@ import { BackgroundWork } from './status/background-work.ts'
 import { startMetrics } from './status/node-metrics.ts'
 import type { SqliteStore } from './store/sqlite-store.ts'
 import { openSqliteStore } from './store/sqlite-store.ts'
+import { deleteStateCopies } from './store/state-file.ts'
 
 /** What is built from the node, and so exists only after it. */
 export interface LaterParts extends Pick<Node, 'links' | 'send' | 'fail'> {
@@ -70,6 +71,7 @@ export async function createNode(
 ): Promise<OpenedNode> {
   const { genesis, dataFolder } = config
   const memory = memoryBudget(config.memory.budgetMiB)
+  deleteStateCopies(dataFolder)
   freeOnePiece(dataFolder)
   const clock = systemClock
   const hooks = createHooks(clock, fail)

@@ -211,8 +211,6 @@ async function build(
 }
 
 async function start(parts: Parts): Promise<void> {
-  // LM7: first, because it deletes the copies of a state that may have filled the disk.
-  parts.snapshots.start()
   parts.disk.look()
   await (parts.disk.isStopped ? startForRoom(parts) : startWhole(parts))
 }

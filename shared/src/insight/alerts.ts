@@ -422,9 +422,9 @@ const TABLE = {
     remedy: 'Check the disk.',
   },
   'index-stuck': {
-    ...stuck('the index of transactions does not grow, so searches miss new transactions', 'of-ledger'),
+    ...stuck('the index of transactions does not grow, so searches miss transactions', 'of-ledger'),
     fix: ['free-space', 'decide'],
-    meaning: 'The [index](ledger/reading.md#find-transactions) does not grow, so searches miss new transactions.',
+    meaning: 'The [index](ledger/reading.md#find-transactions) does not grow, so searches miss transactions.',
     remedy: 'The message says why. Mostly: free space.',
   },
   'renewal-stuck': {
@@ -524,7 +524,7 @@ const TABLE = {
     ...URGENT,
     traits: ['holds-up'],
     fix: ['free-space'],
-    explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck'],
+    explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck', 'history-stuck'],
     meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
     remedy: '[Make room](storage/disk.md#make-room).',
   },

@@ -215,7 +215,7 @@ test('[LM7] a node whose disk is full of an unfinished copy of a state deletes t
   await stopInTurn(small)
   rmSync(join(small.dataFolder, RESERVE_FILE), { force: true })
   const { bavail, bsize } = statfsSync(small.dataFolder)
-  appendFileSync(join(small.dataFolder, STATE_FILE), Buffer.alloc(bavail * bsize - 2 ** 20))
+  appendFileSync(join(small.dataFolder, STATE_FILE), Buffer.alloc(bavail * bsize))
   await start(small)
   await write()
   await expect.poll(hasAll, SLOWLY).toBe(true)

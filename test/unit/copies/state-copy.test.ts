@@ -27,7 +27,7 @@ test.each([
   const { node, questions, stop } = linkedTo(giving, undefined, { config, store, state: () => stateOf(chain, 6) })
   onTestFinished(stop)
   const restart = vi.fn()
-  new StateTaker(node, questions, { aheadMin: 2, copies, restart }).start()
+  new StateTaker(node, questions, { aheadMin: 2, copies, restart })
   node.jobs.start()
   await vi.waitUntil(() => restart.mock.calls.length, { timeout: 10_000, interval: 10 })
   expect(usableAsides(dataFolder)).toHaveLength(asides)

@@ -157,6 +157,21 @@ test('[HI4] the index begins with the first block that the node has, says so, an
   expect(found(await whole(open()), { key: 'a/' })).toEqual(['3.0', '2.0', '1.0'])
 })
 
+test('[HI4, LM7] the index of earlier blocks does not make a node full: it waits and says so, while new blocks are found', async () => {
+  for (const key of ['a/1', 'a/2']) ledger.run(signed(ALICE, put(key, 'v')))
+  room = { free: 2 * LIMITS.diskFloorBytes - 1, size: 1e12 }
+  beginAt(2)
+  const index = await whole(open())
+  beginAt(1)
+  ledger.run(signed(ALICE, put('a/3', 'v')))
+  await whole(index)
+  await expect.poll(() => note.mock.lastCall).toEqual([expect.stringContaining('for the earlier blocks')])
+  expect(finish(index.find({ key: 'a/' }, null, 10))).toMatchObject({ places: { length: 2 }, first: 2 })
+  room = { ...room, free: room.free + 1 }
+  await expect.poll(() => finish(index.find({ key: 'a/' }, null, 10)).first).toBe(1)
+  await expect.poll(() => note.mock.lastCall).toEqual([null])
+})
+
 test.each([2, 4])(
   '[HI4] an index of three blocks goes on after the node has taken the state before block %i',
   async (first) => {

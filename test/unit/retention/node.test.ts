@@ -190,7 +190,8 @@ test.for([
     const given = { store, clock, config, state: () => ({ chain }), driver: { commitExecuted() {} } }
     const { node, questions, stop } = linkedTo(donor, undefined, given)
     onTestFinished(() => stop().then(() => store.close()))
-    fetchKeptBlocks(node, questions, { firstOf: () => 1, lacksKeptBlocks: false }, { fits })
+    const copies = { firstOf: () => 1, lacksKeptBlocks: false }
+    fetchKeptBlocks(node, questions, copies, { fits })
     const ask = vi.spyOn(questions, 'ask')
     node.jobs.start()
     const isStuck = () => {
@@ -201,7 +202,7 @@ test.for([
     expect(node.alerts.reasons()).toEqual([{ code: 'history-stuck', why: expect.stringContaining(NO_ROOM) }])
     const [asked, looks] = [ask.mock.calls.length, fits.mock.calls.length]
     await vi.waitUntil(() => fits.mock.calls.length > looks + 1, SLOWLY)
-    expect([firstBlock(store), ask.mock.calls.length]).toEqual([first, asked])
+    expect([firstBlock(store), ask.mock.calls.length, copies.lacksKeptBlocks]).toEqual([first, asked, false])
     fits.mockReturnValue(true)
     await expect.poll(() => firstBlock(store), SLOWLY).toBeLessThan(first)
     expect(node.alerts.reasons()).toEqual([])

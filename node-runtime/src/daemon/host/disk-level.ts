@@ -31,7 +31,7 @@ export function reserveFor({ size, used, reusable }: DiskFigures): number {
 }
 
 /** It is left for the blocks of an idle chain, and for those that other members fill. */
-export function floorOf({ size }: DiskFigures): number {
+export function floorOf({ size }: Pick<DiskFigures, 'size'>): number {
   return Math.min(size * LIMITS.diskFloorPart, LIMITS.diskFloorBytes)
 }
 

@@ -7,13 +7,15 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
-import { lockFolder } from '../../platform/files/folder-lock.ts'
+import { isFolderLocked, lockFolder } from '../../platform/files/folder-lock.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { type ChainTables, chainTables, rowOf } from './chain-tables.ts'
 import { DATABASE_FILE, migrate } from './schema.ts'
 
 export const STATE_FILE = 'state.db'
+/** The folder of the copies that peers take, in the data folder. */
+export const SERVED_STATES = 'served-states'
 const JOURNALS = ['-wal', '-shm', '-journal', '-redo', '-redo2']
 /** What a node keeps when it takes over another state. */
 const KEPT = ['promises', 'log', 'owner']
@@ -58,6 +60,17 @@ export class StateFile {
 
 export function deleteStateFile(folder: string): void {
   for (const end of ['', ...JOURNALS]) rmSync(join(folder, STATE_FILE + end), { force: true })
+}
+
+/** LM7: the copies of a state that a crash has left may fill the disk. They go before the folder is locked, because that is a write too. */
+export function deleteStateCopies(folder: string): void {
+  if (![STATE_FILE, SERVED_STATES].some((name) => existsSync(join(folder, name))) || isFolderLocked(folder)) return
+  try {
+    deleteStateFile(folder)
+    rmSync(join(folder, SERVED_STATES), { recursive: true, force: true })
+  } catch (error) {
+    throw storageError(error, folder, 'delete the copies of a state')
+  }
 }
 
 /** To be called when the node's own database is closed. Either the old database stays as it is, or the new one is complete. */

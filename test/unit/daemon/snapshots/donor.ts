@@ -51,7 +51,7 @@ export async function takeState(donor: Donor, own: string, alter?: Alter) {
     log: { warn: (_: unknown, why: string) => void outcome.push(why) },
     store: { bucketLeaves: () => null },
   })
-  new StateTaker(node, questions, { aheadMin: 2, copies: KEEPS_ALL, restart: () => void outcome.push('taken') }).start()
+  new StateTaker(node, questions, { aheadMin: 2, copies: KEEPS_ALL, restart: () => void outcome.push('taken') })
   node.jobs.start()
   try {
     const first = await waitFor('the end', 20_000, () => outcome[0])

@@ -190,7 +190,7 @@ test('[HI5, LE20] history passes blocks of the largest size, and receipts that e
 
 test('[LM7] a node stores no earlier blocks while its disk has no room for them, and says so', SLOWLY, async () => {
   let fits = false
-  const { store, link } = fetching(small, 4, { fits: (writes) => fits || writes.length === 0 })
+  const { store, link } = fetching(small, 4, { fits: () => fits })
   await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([NO_ROOM])
   const [asked, noted] = [link.asked.length, link.note.mock.calls.length]
   await vi.waitUntil(() => link.note.mock.calls.length > noted, SLOWLY)
@@ -211,12 +211,19 @@ test(
     disk.look()
     const { store, link } = fetching(small, 4, disk)
     await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([NO_ROOM])
-    expect([disk.isFull, link.asked]).toEqual([false, []])
+    expect([disk.isFull, store.block(1 as Height)]).toEqual([false, null])
     useLimits({ ...short, diskFloorBytes: 0 })
     await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
     expect(disk.isShort).toBe(true)
   },
 )
+
+test('[LM7] a node does not blame its disk for blocks that no peer gives', SLOWLY, async () => {
+  const { link } = fetching(small, 4, { fits: () => false })
+  link.isUp = false
+  await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([expect.stringContaining(PEER)])
+  expect(link.note).not.toHaveBeenCalledWith(NO_ROOM)
+})
 
 test('[HI1, HI2] history says why it cannot go on, and asks the peer that has failed again', async () => {
   const { store, link } = fetching(small, 4)

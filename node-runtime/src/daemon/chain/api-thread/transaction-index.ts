@@ -22,6 +22,7 @@ import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import type { FoundPlaces, Place, Search } from '../../../api/node-service.ts'
 import { storageError } from '../../../platform/files/storage-error.ts'
 import type { Job, Jobs, Pause } from '../../../platform/jobs.ts'
+import { floorOf } from '../../host/disk-level.ts'
 import type { DiskRoom } from '../../host/disk-room.ts'
 import type { NoteObstacle } from '../../status/background-work.ts'
 import {
@@ -101,6 +102,8 @@ export class TransactionIndex {
   #isStopped = false
   /** False after a failure or on a full disk, until the next try. */
   #mayGrow = false
+  /** LM7: the index of earlier blocks may wait, so it leaves what their fetch leaves. */
+  #mayFill = false
   #isWanted: boolean
 
   constructor(ports: TransactionIndexPorts) {
@@ -187,14 +190,17 @@ export class TransactionIndex {
     const { isBusy, room, isInSyncSet } = await this.#ports.load()
     if (this.#isStopped) return 'rest'
     this.#mayGrow = room === null || leavesRoom(room)
+    this.#mayFill = room === null || room.free + (room.reusable ?? 0) >= 2 * floorOf(room)
     this.#isWanted ||= isInSyncSet
     if (!this.#isWanted) return LIMITS.indexRetryMs
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
     const hasMore = this.#grow(!isBusy, room)
     if (!this.#mayGrow) return LIMITS.indexRetryMs
+    if (!this.#mayFill && this.#open !== null && this.#lacksEarlier(this.#open))
+      this.#ports.note('its disk has too little free space for the earlier blocks')
     // Only what is on disk counts as going on: a full disk shows at the commit.
-    if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
+    else if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
     return hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : undefined
   }
 
@@ -234,10 +240,13 @@ export class TransactionIndex {
     return true
   }
 
+  #lacksEarlier({ indexed }: Open): boolean {
+    return indexed.first > firstBlock(this.#ports.reader)
+  }
+
   /** Fills the new index, which will replace the index that lacks the earlier blocks. */
   #fill(open: Open): boolean {
-    const { folder, reader } = this.#ports
-    if (open.indexed.first <= firstBlock(reader)) return false
+    if (!this.#mayFill || !this.#lacksEarlier(open)) return false
     this.#next ??= this.#opened('next')
     const next = this.#next
     if (this.#slice(next)) return true
@@ -245,7 +254,7 @@ export class TransactionIndex {
     next.file.commit(next.indexed)
     this.#open = this.#next = null
     for (const { file } of [open, next]) file.close()
-    adoptNextIndex(folder)
+    adoptNextIndex(this.#ports.folder)
     this.#open = this.#opened('current')
     return true
   }

@@ -37,7 +37,7 @@ export class Copies {
   #isNew: boolean
   #lastBroadcast = ''
   #archive: Pick<Keeping, 'archive'> = {}
-  /** RT9: a peer has earlier blocks that this node is to keep. */
+  /** RT9: a peer has earlier blocks that this node is to keep, and has room for. */
   lacksKeptBlocks = false
   /** RT9: of this node and those of its cluster: the first block, and when it last fell, or was first told. */
   readonly #firsts = new Map<NodeId, { readonly first: number; readonly fellAt: number }>()

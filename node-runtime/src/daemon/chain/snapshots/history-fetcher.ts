@@ -33,7 +33,7 @@ export class HistoryFetcher {
   readonly #questions: StateQuestions
   readonly #disk: Pick<DiskRoomWatch, 'fits'>
   /** The page that did not fit on the disk. Nothing is fetched until it would. */
-  #refused: readonly LedgerWrite[] = []
+  #refused: readonly LedgerWrite[] | null = null
   /** The token table after the last block that was fetched. */
   #tokens: TokenTable | null = null
   readonly #sources: Sources
@@ -57,11 +57,11 @@ export class HistoryFetcher {
 
   async #advance(): Promise<Pause> {
     const { work, jobs, config } = this.#node
-    if (this.isWanted && !this.#disk.fits(this.#refused)) {
+    if (this.#refused !== null && this.isWanted && !this.#disk.fits(this.#refused)) {
       work.note('history', NO_ROOM)
       return ROOM_PAUSE_MS
     }
-    this.#refused = []
+    this.#refused = null
     const isFromArchive = await this.#tryArchive()
     const peer = isFromArchive ? undefined : this.#sources.next()
     const hasFetched = isFromArchive || (peer !== undefined && (await this.#tryWith(peer)))

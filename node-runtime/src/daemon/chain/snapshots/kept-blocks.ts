@@ -105,6 +105,7 @@ export function fetchKeptBlocks(
       .some((one) => hasEarlier(one.node))
     if (!copies.lacksKeptBlocks) [failingSince, refused] = [null, null]
     else if (!disk.fits(refused ?? [])) {
+      copies.lacksKeptBlocks = false
       refused ??= []
       failingSince ??= clock.now()
       return PAUSE_MS.idle

@@ -20,7 +20,6 @@ export interface Snapshots {
   readonly served: ServedBlocks
   /** RT7: the first block that a peer needs after the state that it takes here. */
   readonly neededByPeers: () => number
-  start(): void
   stop(): Promise<void>
 }
 
@@ -39,10 +38,6 @@ export function openSnapshots(node: Node, copies: Copies, restart: () => void, d
     repair,
     neededByPeers: () => server.neededFrom,
     served: new ServedBlocks(node, repair.failed),
-    start() {
-      server.start()
-      taker.start()
-    },
     stop() {
       questions.stop()
       return server.stop()

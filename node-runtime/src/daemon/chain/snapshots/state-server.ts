@@ -1,7 +1,6 @@
 /** Gives other nodes the state of the chain in pages (LE20). All pages of a height come from one view. */
 
 import { randomUUID } from 'node:crypto'
-import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Allowance } from '@baton/shared/base/allowance'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
@@ -20,13 +19,12 @@ import type { Node } from '../../node.ts'
 import { checkpointObstacle } from '../../status/obstacles.ts'
 import { keptHeaderIn } from '../../store/next-header.ts'
 import { DATABASE_FILE } from '../../store/schema.ts'
+import { SERVED_STATES } from '../../store/state-file.ts'
 import { LargePages } from './large-pages.ts'
 import type { LastBlock } from './last-block.ts'
 import { StateView } from './state-view.ts'
 
 const NOTHING = new Uint8Array(0)
-/** The folder of the copies, in the data folder. */
-const COPIES = 'served-states'
 /** Pages that the threads have not read yet. A node asks for one at a time. */
 const OPEN_PAGES = 32
 /** After a failure that has left no long journal, such as a full disk, which may be repaired at any moment. */
@@ -68,11 +66,6 @@ export class StateServer {
   get neededFrom(): number {
     this.#taken = this.#taken.filter(({ until }) => until > performance.now())
     return Math.min(...[...this.#views, ...this.#taken].map(({ height }) => height))
-  }
-
-  /** Deletes the copies that a crash has left. */
-  start(): void {
-    rmSync(join(this.#node.config.dataFolder, COPIES), { recursive: true, force: true })
   }
 
   /** Resolves when no view has a connection to the database any more. */
@@ -199,8 +192,8 @@ export class StateServer {
 
   #openFor(peer: NodeId): StateView {
     const folder = this.#node.config.dataFolder
-    makeFolder(join(folder, COPIES))
-    const file = join(folder, COPIES, `${randomUUID()}.db`)
+    makeFolder(join(folder, SERVED_STATES))
+    const file = join(folder, SERVED_STATES, `${randomUUID()}.db`)
     const view = new StateView(peer, {
       database: join(folder, DATABASE_FILE),
       file,

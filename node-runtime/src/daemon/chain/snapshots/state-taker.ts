@@ -101,11 +101,6 @@ export class StateTaker {
     return this.#node.clock.now() - this.#askedAt! < WITHOUT_BLOCKS_MS
   }
 
-  /** Deletes the file that a crash has left. */
-  start(): void {
-    deleteStateFile(this.#node.config.dataFolder)
-  }
-
   #look(): Pause | Promise<Pause> {
     const isStranded = this.#isStranded()
     const beyondMin = this.#lacks() - this.#aheadMin
