@@ -63,6 +63,8 @@ async function goAroundCut(network: SitesNetwork): Promise<void> {
   await waitFor('all links to be direct again', RETURN_MS_MAX, async () => (await network.relayedLinks()) === 0)
   await network.writes('x', 'y')
   deepStrictEqual(await network.epochs(), after, 'a master has moved when the links returned')
+  const blaming = network.files.nodes.flatMap(({ node }) => (network.logOf(node).includes('not-serving') ? node : []))
+  deepStrictEqual(blaming, [], 'a standby has taken the cut for a fault of its master’s API')
 }
 
 /** Kills the master of the cluster with this index, and starts it again when the chain has gone on. Returns its successor. */

@@ -21,14 +21,19 @@ interface Known {
 }
 
 /** Returns the nodes whose API has answered this process before, and does not now. */
-export function probeApis({ state, config, clock, job }: Pick<Node, 'state' | 'config' | 'clock' | 'job'>) {
+export function probeApis({ state, config, clock, job, links }: Node) {
   const known = new Map<NodeId, Known>()
   const probed = () => {
     const { members = [], syncSet = [] } = state().election.view ?? {}
     const others: readonly NodeId[] = syncSet.includes(config.node) ? syncSet : []
     const { peers } = state().election
+    // RL5: a probe takes the direct way, which has failed if the link goes through a relay.
+    const relayed = links()
+      .open()
+      .flatMap(({ node, relay }) => (relay === undefined ? [] : node))
     // A node that is down has no API either, and the election attends to that.
-    const isProbed = (node: NodeId) => others.includes(node) && peers.get(node)?.linkUp === true
+    const isProbed = (node: NodeId) =>
+      others.includes(node) && peers.get(node)?.linkUp === true && !relayed.includes(node)
     return members.filter((one) => one.node === config.node || (isProbed(one.node) && !isOnlyOnItsHost(one)))
   }
   job({ everyMs: EVERY_MS }, async () => {
