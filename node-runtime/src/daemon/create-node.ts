@@ -89,6 +89,8 @@ export async function createNode(
   const { application, modules } = applications
   const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
   const metrics = startMetrics(VERSION, clusters)
+  // The process before may have ended only now.
+  deleteStateCopies(dataFolder)
   const store = withReserve(dataFolder, () =>
     openSqliteStore({
       folder: dataFolder,

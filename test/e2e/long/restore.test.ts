@@ -108,7 +108,7 @@ test('[RG8] if the registry reaches the generation that raise-generation has rea
     })
     return raiseGeneration('c3', { authorityUrl: network.authorityUrl, token: tokenOf('c3'), ...options })
   }
-  await expect(raiseLate({})).rejects.toThrow('the registry has reached generation 1 meanwhile: nothing was done')
+  await expect(raiseLate({})).rejects.toThrow('generation 1 has turned out to be taken: nothing was done')
   await raiseLate({ yes: true })
   await expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation: 3, frozen: null })
   const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '3', '--yes')

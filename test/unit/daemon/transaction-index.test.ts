@@ -13,6 +13,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { FoundPlaces, Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-index.ts'
 import type { DiskRoom } from '../../../node-runtime/src/daemon/host/disk-room.ts'
+import { useLimits } from '../../support/limits.ts'
 import { startedJobs } from '../../support/started-jobs.ts'
 import { ALICE, BOB, bundle, CAROL, Ledger, mint, OWNER, put, signed, transfer } from '../ledger/ledger-network.ts'
 
@@ -163,9 +164,12 @@ test('[HI4, LM7] the index of earlier blocks does not make a node full: it waits
   beginAt(2)
   const index = await whole(open())
   beginAt(1)
+  note.mockClear()
+  useLimits({ indexCommitMs: 0 })
   ledger.run(signed(ALICE, put('a/3', 'v')))
   await whole(index)
   await expect.poll(() => note.mock.lastCall).toEqual([expect.stringContaining('for the earlier blocks')])
+  expect(note).not.toHaveBeenCalledWith(null)
   expect(finish(index.find({ key: 'a/' }, null, 10))).toMatchObject({ places: { length: 2 }, first: 2 })
   room = { ...room, free: room.free + 1 }
   await expect.poll(() => finish(index.find({ key: 'a/' }, null, 10)).first).toBe(1)

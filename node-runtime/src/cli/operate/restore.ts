@@ -32,7 +32,7 @@ export async function raiseGeneration(cluster: string, options: Options['restore
       // RG13: a registry that restores itself takes the same generation.
       const next = await nextGenerationOf(client, cluster)
       if (next <= generation) throw error
-      const reached = `the registry has reached generation ${next - 1} meanwhile`
+      const reached = `generation ${generation} has turned out to be taken`
       if (options.yes !== true) {
         const remedy = `check with \`baton explain ${cluster}\` whether it still needs this command`
         throw new BatonError('BAD_REQUEST', `${reached}: nothing was done`, { remedy })

@@ -197,10 +197,8 @@ export class TransactionIndex {
     // Blocks come first. One slice is made all the same, so that the index never stalls.
     const hasMore = this.#grow(!isBusy, room)
     if (!this.#mayGrow) return LIMITS.indexRetryMs
-    if (!this.#mayFill && this.#open !== null && this.#lacksEarlier(this.#open))
-      this.#ports.note('its disk has too little free space for the earlier blocks')
     // Only what is on disk counts as going on: a full disk shows at the commit.
-    else if (!hasMore && this.#open?.changedAt === null) this.#ports.note(null)
+    if (!hasMore && this.#open?.changedAt === null) this.#noteStored()
     return hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : undefined
   }
 
@@ -238,6 +236,11 @@ export class TransactionIndex {
     open.indexed = { ...open.indexed, first: Math.max(first, open.indexed.first) as Height }
     open.changedAt ??= performance.now()
     return true
+  }
+
+  #noteStored(): void {
+    const waits = !this.#mayFill && this.#open !== null && this.#lacksEarlier(this.#open)
+    this.#ports.note(waits ? 'its disk has too little free space for the earlier blocks' : null)
   }
 
   #lacksEarlier({ indexed }: Open): boolean {
@@ -286,7 +289,7 @@ export class TransactionIndex {
     if (changedAt !== null && performance.now() - changedAt >= LIMITS.indexCommitMs) {
       open.file.commit(open.indexed)
       open.changedAt = null
-      this.#ports.note(null)
+      this.#noteStored()
     }
     open.isOfThisChain ||= this.#isOfThisChain(open.indexed)
     if (!open.isOfThisChain) return false
