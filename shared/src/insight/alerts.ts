@@ -680,7 +680,7 @@ const TABLE = {
     meaning:
       "A holder of a share of the validator's key is silent, lacks its share, or lies. Or this node cannot use a share, or cannot hide its share or PIN from the chain's daemon.",
     remedy:
-      'Start the named node, or add its share. If it lies, replace its host and [renew the shares](validator/shares.md#renew-the-shares).',
+      'Start the holder that is down, or add its share. If it lies, replace its host and [renew the shares](validator/shares.md#renew-the-shares).',
   },
   'signed-twice': {
     ...URGENT,

@@ -64,7 +64,10 @@ export function remedyTexts(
       (one) =>
         `${texts.also} ${problemText(one, texts)}${one.alert ? ` (${one.alert})` : ''} ${said(one, texts.later)}`,
     ),
-    otherwise.length === 0 ? '' : `${texts.otherwise} ${stepsText(otherwise, texts)}`,
+    // It can be a last resort, so it follows the steps for all causes.
+    otherwise.length === 0
+      ? ''
+      : `${further.length === 0 ? texts.otherwise : texts.otherwiseForFirst} ${stepsText(otherwise, texts)}`,
   ].flatMap((text) => text.split('\n').flatMap((line) => line.trim() || []))
 }
 

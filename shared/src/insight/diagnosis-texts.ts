@@ -45,6 +45,7 @@ export const DIAGNOSIS_TEXTS = {
   operate: (cluster: string) => `With a token of ${cluster}, run:`,
   nothing: 'Nothing now: this reports a past event.',
   otherwise: 'If that does not help:',
+  otherwiseForFirst: 'If the first problem remains:',
   notes: column('note') as Record<NotedCode, string>,
   /** Before a further root cause, and in place of its steps if these must wait. */
   also: 'Also:',

@@ -10,7 +10,7 @@ export function votingLine(cluster: string, voting: Voting): string {
   const head = `${verdictOf(voting)}${cluster} ${votingPhrase(voting)}.`
   if (chain === null) return head
   const { id, height, lastBlockMsAgo, missed, blocks } = chain
-  if (height === 0) return `${head} The chain ${plain(id)} has no block yet.`
+  if (height === 0) return `${head} Its engines have no block of the chain ${plain(id)} yet.`
   const last = `its last block came ${span(lastBlockMsAgo)} ago`
   return `${head} The chain ${plain(id)} is at height ${height}, ${last}, and ${missed} of its last ${blocks} blocks lack the vote.`
 }

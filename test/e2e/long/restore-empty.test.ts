@@ -99,6 +99,7 @@ test('[RG13] the founder is master, and is lost too: after one command its stand
   await network.node(master).kill()
   await ann.startEmpty()
   await expect.poll(() => ann.status(standby), SOON).toMatch(RegExp(`waits for ${master}\\. .*accept-incomplete c1`))
+  expect((await operate(network, 'c1', 'evict', master, '--yes')).errors).toContain('is empty, and not restored yet')
   expect(await ann.accept()).toMatchObject(DONE)
   await ann.restored('c1', { generation: 1, master: standby, recovering: false })
   network.start(master)

@@ -111,8 +111,10 @@ test('[RG8] if the registry reaches the generation that raise-generation has rea
   await expect(raiseLate({})).rejects.toThrow('generation 1 has turned out to be taken: nothing was done')
   await raiseLate({ yes: true })
   await expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation: 3, frozen: null })
-  const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '3', '--yes')
+  const bars = ['--bar', 'c3-n1', '--bar', 'c3-n9']
+  const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '3', ...bars, '--yes')
   expect(given).toMatchObject({ status: 65, errors: expect.stringContaining('must be above 3') })
+  expect(given.errors.match(/knows no node \S+/g)).toEqual(['knows no node c3-n9:'])
 }, 90_000)
 
 /** The output of `baton explain` as soon as it contains `text`. */

@@ -233,7 +233,7 @@ test.each([
 
 test('[CLI1] a refusal of a cluster that is its own arbiter says when to try again, too', () => {
   const refusal = new BatonError('SETTLING', 'too soon', { details: { retryAfterMs: 4_200 } })
-  expect(explainError(refusal).remedy).toMatch(/is possible in 5 s$/)
+  expect(explainError(refusal).remedy).toMatch(/repeat the command in 5 s$/)
 })
 
 const PUBLIC = JSON.parse(KEY).pub_key

@@ -508,7 +508,7 @@ test('[DG4, AR5] beside an archive that cannot be executed, a node that is down 
     'c2-n3': { up: false },
   }
   expect(diagnosisLines(diagnose(overviewOf(restored, STANDS))).join('\n')).toMatch(
-    /another result.*To do: See docs.storage.backup.*If that does not help: Start c2-n3.*baton recovery continue/s,
+    /another result.*To do: See docs.storage.backup.*If the first problem remains: Start c2-n3.*baton recovery continue/s,
   )
 })
 

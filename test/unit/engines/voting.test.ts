@@ -59,7 +59,9 @@ test('[SG8] the first line has the verdict, and only figures that are known', ()
   expect(line(behind(MASTER))).toBe(
     'NOT VOTING: c1 does not vote, because the engine of n1 cannot take part: it does not answer.',
   )
-  expect(line(inStep(MASTER, { height: 0, stalled: true }))).toMatch(/The chain hub-4 has no block yet\.$/)
+  expect(line(inStep(MASTER, { height: 0, stalled: true }))).toMatch(
+    /Its engines have no block of the chain hub-4 yet\.$/,
+  )
   expect(line(behind(STANDBY))).toBe('UNKNOWN: c1 may be absent from its chain: no node can tell now whether it votes.')
   expect(line(inStep(MASTER, { membership: 'jailed' }))).toMatch(/^NOT VOTING: c1 is jailed .* unjail/)
 })

@@ -7,8 +7,14 @@ export const masterOf = ({ generation, epoch, master }: RegistryView): string =>
 
 /** The status of a cluster that has a master. */
 export async function founded(client: AuthorityClient, cluster: string): Promise<ToldStatus & { state: RegistryView }> {
-  const { state, heard } = await client.status(cluster)
+  const { state, heard, nextGeneration } = await client.status(cluster)
   if (state !== null) return { state, heard }
+  if (nextGeneration !== undefined) {
+    throw new BatonError('NOT_ELECTABLE', `the registry of ${cluster} is empty, and not restored yet`, {
+      why: 'it learns the master from the nodes when the restore ends',
+      remedy: `end the restore as \`baton explain ${cluster}\` says, then repeat the command`,
+    })
+  }
   // An arbiter node that has just started knows no registry either. It refuses to explain, with that reason.
   await client.explain(cluster)
   throw new BatonError(

@@ -20,6 +20,7 @@ export async function raiseGeneration(cluster: string, options: Options['restore
     const orders = (options.order ?? []).map((node) => {
       return { id: randomUUID(), node, cause: 'operator', why: options.reason ?? 'repeated in a restore' }
     })
+    await warnOfUnknown(client, cluster, options)
     const raiseTo = async (generation: number) => {
       const danger = `Generation ${generation} voids the recorded master and sync set: no node can take over until all have shown what they have stored.`
       const fields = { generation, bars: options.bar ?? [], orders }
@@ -41,6 +42,16 @@ export async function raiseGeneration(cluster: string, options: Options['restore
       await raiseTo(next)
     })
   })
+}
+
+/** No refusal: an old registry does not know the nodes that have joined since. */
+async function warnOfUnknown(client: AuthorityClient, cluster: string, options: Options['restore']['raiseGeneration']) {
+  const named = [...(options.bar ?? []), ...(options.order ?? [])]
+  if (named.length === 0) return
+  const { state, heard } = await client.status(cluster)
+  const known: readonly string[] = [...(state?.members ?? []), ...heard].map(({ node }) => node)
+  for (const node of new Set(named.filter((one) => !known.includes(one))))
+    printWarning(`the registry of ${cluster} knows no node ${node}: check the name`, options)
 }
 
 async function nextGenerationOf(client: AuthorityClient, cluster: string): Promise<number> {

@@ -210,7 +210,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
   },
   SETTLING: {
     why: 'the master is alive, and the cluster has switched a moment ago or too often in the last hour',
-    remedy: 'nothing: the master continues, and the switch is possible later',
+    remedy: 'the master continues; to switch, repeat the command later',
   },
   NOT_CURRENT_MASTER: {
     why: 'only the current master may change the sync set',

@@ -216,6 +216,7 @@ export const zh: Dictionary = {
     operate: (cluster) => `请使用 ${cluster} 的令牌运行：`,
     nothing: '目前无需操作：这是已经发生过的事件。',
     otherwise: '如果仍未解决：',
+    otherwiseForFirst: '如果第一个问题仍未解决：',
     also: '此外：',
     later: '完成上述步骤后再次查看。',
     takeover: (to, from, ago, within) => `${to} 于 ${ago}前接替了 ${from}${within && `，用时不超过 ${within}`}`,

@@ -66,7 +66,10 @@ export function explain(
       'No master is recorded for this cluster, so no node can take over: its founder, which genesis names, has not registered. Start that node.'
     const restoring = registry.status === 'absent' ? [] : restoreLines(registry, hearing, context)
     const lines = restoring.length > 0 ? restoring : [unknown]
-    const switchover = { to: null, why: 'the cluster has no master' }
+    const switchover = {
+      to: null,
+      why: restoring.length > 0 ? 'the registry is not restored yet' : 'the cluster has no master',
+    }
     return { couldFailOver: false, to: null, lines, candidates: [], switchover, masterHeardMs: null, listenedMs }
   }
   const candidates = candidatesOf(registry, hearing, context, ofEngine)

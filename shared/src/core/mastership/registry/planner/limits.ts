@@ -36,7 +36,8 @@ export function settlingRefusal(
 export function holdsOf({ policy, switches: { last, living } }: FoundedRegistry): readonly Hold[] {
   const holds: Hold[] = []
   if (last !== null) {
-    const why = `a switch has just replaced ${last.from ?? 'a node that the restored registry does not know'} as master`
+    const why =
+      last.from === null ? 'the registry has just been restored' : `a switch has just replaced ${last.from} as master`
     holds.push({ node: last.from, since: last.at, until: (last.at + policy.settleTimeMs) as UnixMs, why })
   }
   if (living.length >= policy.switchesPerHour) {
