@@ -12,9 +12,9 @@ import type { Scene } from './scene.ts'
 interface Signed {
   /** Content and date of each place. */
   readonly places: Map<string, string>
-  /** The requests that masters have logged. A disk does not show under which token: compaction writes the newest one again. */
-  readonly logged: Set<string>
-  lock: SignLock | null
+  /** The tokens under which masters have logged each request. A disk does not show them: compaction writes the newest one again. */
+  readonly logged: Map<string, readonly Token[]>
+  lock: (SignLock & SignPlace) | null
   /** The highest place with a signature. */
   last: SignPlace | null
   /** The heights at which another signer has used the key. */
@@ -49,7 +49,8 @@ export class Signatures {
       if (one.kind !== 'entry' || one.entry.kind !== 'signature') continue
       const content = contentOf(one.entry)
       if (content?.kind !== 'signature' || content.state.last === null) continue
-      this.#of(host.cluster).logged.add(requestKey(one.entry.token, content.state.last))
+      const [{ logged }, key] = [this.#of(host.cluster), requestKey(content.state.last)]
+      logged.set(key, [...(logged.get(key) ?? []), one.entry.token])
     }
   }
 
@@ -75,26 +76,31 @@ export class Signatures {
     const binds = lock !== null && lock.height === height && compareTokens(lock.token, token) < 0
     const against = (locked: Hash) =>
       block !== locked && (step === 'prevote' || (step === 'precommit' && block !== null))
-    // The engine that knew the lock had asked for this very vote, and its signature never left. It is that engine's vote, only late.
-    const isLate = lock !== null && signed.logged.has(requestKey(lock.token, ask))
+    // An engine had asked for this very vote, with the lock in mind or before it, and its signature never left. It is that engine's vote, only late.
+    const isLate = signed.logged.get(requestKey(ask))?.some((by) => {
+      return (
+        lock !== null &&
+        (sameToken(by, lock.token) || (compareTokens(by, lock.token) < 0 && comparePlaces(ask, lock) < 0))
+      )
+    })
     if (binds && against(lock.block) && against(lastLocked(host, lock)) && !isLate) {
       const what = `${host.node} signs ${place} for ${block} under ${formatToken(token)}, but ${lock.block} is locked`
       this.#scene.breach('SG2 the lock of an engine survives a switch', what)
     }
-    if (step === 'precommit' && block !== null) signed.lock = { height, block, token }
+    if (step === 'precommit' && block !== null) signed.lock = { height, round, step, block, token }
   }
 
   #of(cluster: ClusterId): Signed {
     const known = this.#signed.get(cluster)
     if (known !== undefined) return known
-    const none = { places: new Map(), logged: new Set<string>(), lock: null, last: null, elsewhere: new Set<number>() }
+    const none = { places: new Map(), logged: new Map(), lock: null, last: null, elsewhere: new Set<number>() }
     this.#signed.set(cluster, none)
     return none
   }
 }
 
-function requestKey(token: Token, { step, height, round, content }: Omit<SignRequest, 'block'>): string {
-  return `${formatToken(token)} ${step} ${height}/${round} ${content}`
+function requestKey({ step, height, round, content }: Omit<SignRequest, 'block'>): string {
+  return `${step} ${height}/${round} ${content}`
 }
 
 /** The master that locked `lock` may have locked another block later, in an entry whose signature never left. */
