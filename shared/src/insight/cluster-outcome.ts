@@ -135,7 +135,11 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
     return { ...goesOn('recovers', next, silentMs), ...fallback }
   }
   if (master !== undefined) return goesOn(drops ? 'drops-standby' : 'unaffected', next, silentMs)
-  const [, ...rivals] = firstClaimants(standbys.filter(hasArbiter), (a, b) => stayLinked(a, b, loss))
+  const [, ...heard] = firstClaimants(standbys.filter(hasArbiter), (a, b) => stayLinked(a, b, loss))
+  // A standby that the asked nodes do not hear may only lack the link with them.
+  const mayRun = (node: NodeFacts) => !node.up && node.silence !== 'refused' && isLeft({ ...node, up: true }, loss)
+  const unheard = facts.source === 'member' ? nodes.filter((node) => node.role === 'standby' && mayRun(node)) : []
+  const rivals = [...heard, ...unheard]
   return {
     ...goesOn('fails-over', next, silentMs),
     ...(rivals.length > 0 && { rivals: rivals.map(({ node }) => node) }),

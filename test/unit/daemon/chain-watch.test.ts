@@ -95,3 +95,22 @@ test('a node without links to other members says that it may be cut off', () => 
   world.run(10_000)
   expect(watch().progress().stands?.why).toContain('Either it is cut off')
 })
+
+test('[DG2] a node that is behind others which get no further does not know that the chain moves', () => {
+  const world = settledWorld({ nodes: 2, heartbeatBlockMs: 2_000 })
+  const master = world.masterOf('c1')!
+  const standby = world.nodesOf('c1').find((host) => host !== master)!
+  const watch = watched(world, standby)
+  const doubtsAfter = (ms: number) => {
+    for (let left = ms; left > 0; left -= 1_000) {
+      world.run(1_000)
+      watch().progress()
+    }
+    return [watch().progress().stands, watch().isInDoubt()]
+  }
+  world.cutEdge()
+  world.kill(master.node)
+  expect(doubtsAfter(15_000)).toEqual([null, false])
+  killCluster(world, 'c2')
+  expect(doubtsAfter(10_000)).toEqual([null, true])
+})

@@ -29,6 +29,8 @@ export class ChainWatch {
   #block: { readonly at: Instant; readonly wall: UnixMs; readonly hadQuorum: boolean } | null = null
   /** The height that this master votes on, and since when. */
   #voting: { readonly height: Height; readonly since: Instant } | null = null
+  /** The highest block that a node in reach is known to have, and since when. */
+  #ahead = { height: 0, since: Number.NEGATIVE_INFINITY }
   /** The masters that have proposed a block on top of another result than that of this node, since its last block. */
   readonly #otherResults = new Map<ClusterId, NodeId>()
 
@@ -63,6 +65,8 @@ export class ChainWatch {
     // Before the first block of this process, the date in the block has to do: it comes from another host's clock.
     const last = this.#block?.wall ?? (chain.tip.height === 0 ? null : Math.min(chain.tip.time, wallNow()))
     const lastBlockMsAgo = last === null ? null : wallNow() - last
+    const height = heightInReach(state())
+    if (height > this.#ahead.height) this.#ahead = { height, since: now() }
     const movesElsewhere = isBehind(state()) || this.#ports.continuesBeyond()
     if (now() - this.#dueSince() < LATE_MS || movesElsewhere) return { lastBlockMsAgo, stands: null }
     const since = (last ?? wallNow() - (now() - this.#startedAt)) as UnixMs
@@ -85,9 +89,15 @@ export class ChainWatch {
     return !isValidatorOnly(state) && ageMs >= setNow(state).policy.heartbeatBlockMs + LATE_MS
   }
 
-  /** After a restart, the time for a stall begins anew. Until it has passed, an overdue block that this master votes on shows nothing. */
+  /**
+   * After a restart, the time for a stall begins anew. Until it has passed, an overdue block that this master votes on shows nothing.
+   * Nor does a node that is ahead, but gets no further.
+   */
   isInDoubt(): boolean {
-    return this.#ports.state().consensus.kind === 'running' && this.isBlockDue()
+    if (!this.isBlockDue()) return false
+    const [state, restMs] = [this.#ports.state(), this.#ports.now() - this.#ahead.since]
+    const rests = isBehind(state) && restMs >= setNow(state).policy.heartbeatBlockMs + LATE_MS
+    return state.consensus.kind === 'running' || rests
   }
 
   /** Blocks come although this node has links with too few masters: the others are there, and it does not reach them. */
@@ -137,5 +147,9 @@ function isAlone(state: NodeState): boolean {
 
 /** A node in reach has decided a later block: the chain moves, and only this node lags. */
 function isBehind(state: NodeState): boolean {
-  return [...state.peers.heights].some(([node, height]) => height > tipHeight(state) && state.peers.links.has(node))
+  return heightInReach(state) > tipHeight(state)
+}
+
+function heightInReach({ peers }: NodeState): number {
+  return Math.max(0, ...[...peers.heights].flatMap(([node, height]) => (peers.links.has(node) ? height : [])))
 }
