@@ -166,6 +166,8 @@ test('[SP2] no order of starting moves a master, although each link opens only a
       comesUp(world)
     },
   )
+  // The third member gets its master just before the wait of the first two ends.
+  fc.assert(property, { seed: 897053578, path: '4', numRuns: 1, endOnFailure: true })
   fc.assert(property, { seed: seedOr(74), numRuns: times(150, 40), endOnFailure: true })
 })
 

@@ -53,6 +53,8 @@ interface Heard {
   readonly reached: readonly ClusterId[]
   /** The clusters that have been added to `reached` since `since`. */
   readonly regained: readonly ClusterId[]
+  /** The most masters that the directory has known since `since`. */
+  readonly mastersMax: number
 }
 
 export interface KnownMaster extends Token {
@@ -134,25 +136,27 @@ function heardNow(
     now - said.at < LIMITS.splitHeardMs && masters.some((one) => one.cluster === of && sameToken(one, said.cut.token))
   const heard = new Map([...before].filter(counts))
   if (cut === null) heard.delete(cluster)
-  else heard.set(cluster, heardAgain(heard.get(cluster), cut, reachedBy(cut, masters), now))
+  else heard.set(cluster, heardAgain(heard.get(cluster), cut, masters, now))
   return new Map([...heard].filter(counts))
 }
 
 /**
  * Links that are fixed come back one after the other, and those of the master may be the last. So the wait begins again with the first of them. It does
  * not do so twice in a row, or a link that keeps breaking would prevent every move. The first new link with the master of another cluster always
- * counts: members start one after the other, and each can add only one wait. A link in the first cut is not new: its report may be from before the fault.
+ * counts, and so does a member's first master: members start one after the other, and each can add only these two waits.
+ * A link in the first cut is not new: its report may be from before the fault.
  */
-function heardAgain(known: Heard | undefined, cut: Cut, reached: readonly ClusterId[], now: Instant): Heard {
-  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null, reached, regained: [] }
+function heardAgain(known: Heard | undefined, cut: Cut, masters: readonly KnownMaster[], now: Instant): Heard {
+  const [reached, mastersMax] = [reachedBy(cut, masters), Math.max(known?.mastersMax ?? 0, masters.length)]
+  if (known === undefined) return { cut, at: now, since: now, relinkedAt: null, reached, regained: [], mastersMax }
   const regained = [...new Set([...known.regained, ...reached.filter((one) => !known.reached.includes(one))])]
   const hasGained = cut.voters.some(({ node, links }) => {
     const before = known.cut.voters.find((voter) => voter.node === node)?.links
     return before !== null && (before === undefined || links === null || links.length > before.length)
   })
   const mayWait = known.relinkedAt === null || now - known.relinkedAt >= 2 * LIMITS.splitWaitMs
-  const waitsAgain = (hasGained && mayWait) || regained.length > known.regained.length
-  return { ...known, cut, at: now, reached, regained, relinkedAt: waitsAgain ? now : known.relinkedAt }
+  const waitsAgain = (hasGained && mayWait) || regained.length > known.regained.length || mastersMax > known.mastersMax
+  return { ...known, cut, at: now, reached, regained, mastersMax, relinkedAt: waitsAgain ? now : known.relinkedAt }
 }
 
 function reachedBy({ voters }: Cut, masters: readonly KnownMaster[]): readonly ClusterId[] {
