@@ -138,7 +138,10 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
   const [, ...heard] = firstClaimants(standbys.filter(hasArbiter), (a, b) => stayLinked(a, b, loss))
   // A standby that the asked nodes do not hear may only lack the link with them.
   const mayRun = (node: NodeFacts) => !node.up && node.silence !== 'refused' && isLeft({ ...node, up: true }, loss)
-  const unheard = facts.source === 'member' ? nodes.filter((node) => node.role === 'standby' && mayRun(node)) : []
+  const unheard =
+    facts.source === 'member'
+      ? nodes.filter((node) => node.role === 'standby' && node.obstacles.length === 0 && mayRun(node))
+      : []
   const rivals = [...heard, ...unheard]
   return {
     ...goesOn('fails-over', next, silentMs),

@@ -208,7 +208,7 @@ function decideLate(play: Play, to: EdgeAuthority, from: EdgeAuthority, { node }
   world.thaw(node)
   // RG13, step 6: no follower may have seen this mark, and then its only log does not count.
   const { registry } = from.state
-  if (registry.status === 'founded' && registry.recovery?.lastClean.syncSet.length === 1) play.needsOperator = true
+  if (registry.status === 'founded' && registry.recovery?.lastClean.syncSet.length === 1) play.mayEndRecovery = true
 }
 
 function generationOf({ state }: EdgeAuthority) {

@@ -22,6 +22,8 @@ export class Play {
   hosts: readonly Host[]
   /** The manual leaves the next restore to an operator. */
   needsOperator = false
+  /** It leaves only the end of the recovery to one. */
+  mayEndRecovery = false
   readonly #broke: () => boolean
 
   constructor(stage: Stage, random: Random, broke: () => boolean) {

@@ -35,7 +35,7 @@ test('[PL1, LM1] a probe finds a name as the links do', async () => {
 
 /** A node that has reached the API of `other`, until a cut drops the packets. */
 async function cutOff(role: 'leading' | 'following', relay?: string) {
-  const way = { now: 0, isCut: false, relay: undefined as string | undefined }
+  const way = { now: 0, isCut: false, hangs: false, relay: undefined as string | undefined }
   const members = ['own', 'other'].map((node) => ({ node, apiAddress: `${node}:1`, peerAddress: `${node}:2` }))
   const election = { view: { members, syncSet: ['own', 'other'] }, peers: new Map([['other', { linkUp: true }]]) }
   const job = vi.fn()
@@ -46,7 +46,7 @@ async function cutOff(role: 'leading' | 'following', relay?: string) {
     links: () => ({ open: () => [{ node: 'other', relay: way.relay }] }),
     job,
   })
-  const unserved = probeApis(node, async (address) => address === 'own:1' || !way.isCut)
+  const unserved = probeApis(node, async (address) => (address === 'own:1' ? !way.hangs : !way.isCut))
   async function after(seconds: number) {
     for (const end = way.now + 1_000 * seconds; way.now < end; ) {
       way.now += way.isCut ? 4_000 : 2_000
@@ -64,9 +64,11 @@ test('[PL1] an API counts as silent from the second probe on, and for ten minute
   expect([await after(4), await after(4), await after(588), await after(4)]).toEqual([[], ['other'], ['other'], []])
 })
 
-test('[PL1, RL5] over a relay, a standby does not blame its master, and a master holds back a standby that would', async () => {
+test('[PL1, RL5] over a relay, a standby does not blame its master, and a master that serves holds back a standby that would', async () => {
   const [standby, master] = [await cutOff('following', 'relay:1'), await cutOff('leading', 'relay:1')]
   expect([await standby.after(60), await master.after(60)]).toEqual([[], ['other']])
+  master.way.hangs = true
+  expect(await master.after(12)).toEqual(['own'])
 })
 
 test('[PL1, PL3] after a cut, a master holds its standby back for longer than that one blames it', async () => {

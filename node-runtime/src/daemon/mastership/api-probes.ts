@@ -36,18 +36,18 @@ export function probeApis({ state, config, clock, job, links }: Node, probe = an
     const { members = [], syncSet = [] } = state().election.view ?? {}
     const others: readonly NodeId[] = syncSet.includes(config.node) ? syncSet : []
     const { peers } = state().election
-    // RL5: a probe takes the direct way, which has failed if the link goes through a relay. A master goes on, to hold back a standby of 0.5.0.
-    const relayed = isLeading(state())
-      ? []
-      : links()
-          .open()
-          .filter(({ relay }) => relay !== undefined)
+    // RL5: a probe takes the direct way, which has failed if the link goes through a relay. A master that serves goes on, to hold back a standby of 0.5.0.
+    const probesRelayed = isLeading(state()) && !isSilent(known.get(config.node))
+    const relayed = links()
+      .open()
+      .filter(({ relay }) => relay !== undefined && !probesRelayed)
     // A node that is down has no API either, and the election attends to that.
     const isProbed = (node: NodeId) =>
       others.includes(node) && peers.get(node)?.linkUp === true && !relayed.some((one) => one.node === node)
     return members.filter((one) => one.node === config.node || (isProbed(one.node) && !isOnlyOnItsHost(one)))
   }
-  const isSilent = ({ answeredAt, failures }: Known) => answeredAt !== null && failures >= FAILURES_MIN
+  const isSilent = (one: Known | undefined) =>
+    one !== undefined && one.answeredAt !== null && one.failures >= FAILURES_MIN
   job({ everyMs: EVERY_MS }, async () => {
     const nodes = probed()
     for (const [node, one] of known) {
@@ -64,7 +64,7 @@ export function probeApis({ state, config, clock, job, links }: Node, probe = an
       const last = answers ? now : (before?.answeredAt ?? null)
       const answeredAt = last !== null && (node === config.node || now - last < FAILING_MS_MAX) ? last : null
       const againAt = answeredAt === null ? now + pauseAfter(failures, UNREACHED) : 0
-      const silentAt = before !== undefined && isSilent(before) ? now : (before?.silentAt ?? -Infinity)
+      const silentAt = isSilent(before) ? now : (before?.silentAt ?? -Infinity)
       known.set(node, { address, answeredAt, failures, againAt, silentAt })
     })
     await Promise.all(probes)

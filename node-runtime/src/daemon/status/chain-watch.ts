@@ -29,8 +29,8 @@ export class ChainWatch {
   #block: { readonly at: Instant; readonly wall: UnixMs; readonly hadQuorum: boolean } | null = null
   /** The height that this master votes on, and since when. */
   #voting: { readonly height: Height; readonly since: Instant } | null = null
-  /** The highest block that a node in reach is known to have, and since when. */
-  #ahead = { height: 0, since: Number.NEGATIVE_INFINITY }
+  /** The heights of the peers at the last look, and when one of them last rose. */
+  #others = { heights: new Map<NodeId, number>(), roseAt: Number.NEGATIVE_INFINITY }
   /** The masters that have proposed a block on top of another result than that of this node, since its last block. */
   readonly #otherResults = new Map<ClusterId, NodeId>()
 
@@ -65,8 +65,10 @@ export class ChainWatch {
     // Before the first block of this process, the date in the block has to do: it comes from another host's clock.
     const last = this.#block?.wall ?? (chain.tip.height === 0 ? null : Math.min(chain.tip.time, wallNow()))
     const lastBlockMsAgo = last === null ? null : wallNow() - last
-    const height = heightInReach(state())
-    if (height > this.#ahead.height) this.#ahead = { height, since: now() }
+    for (const [node, height] of state().peers.heights) {
+      if (height > (this.#others.heights.get(node) ?? 0)) this.#others.roseAt = now()
+      this.#others.heights.set(node, height)
+    }
     const movesElsewhere = isBehind(state()) || this.#ports.continuesBeyond()
     if (now() - this.#dueSince() < LATE_MS || movesElsewhere) return { lastBlockMsAgo, stands: null }
     const since = (last ?? wallNow() - (now() - this.#startedAt)) as UnixMs
@@ -95,7 +97,7 @@ export class ChainWatch {
    */
   isInDoubt(): boolean {
     if (!this.isBlockDue()) return false
-    const [state, restMs] = [this.#ports.state(), this.#ports.now() - this.#ahead.since]
+    const [state, restMs] = [this.#ports.state(), this.#ports.now() - this.#others.roseAt]
     const rests = isBehind(state) && restMs >= setNow(state).policy.heartbeatBlockMs + LATE_MS
     return state.consensus.kind === 'running' || rests
   }
@@ -147,9 +149,5 @@ function isAlone(state: NodeState): boolean {
 
 /** A node in reach has decided a later block: the chain moves, and only this node lags. */
 function isBehind(state: NodeState): boolean {
-  return heightInReach(state) > tipHeight(state)
-}
-
-function heightInReach({ peers }: NodeState): number {
-  return Math.max(0, ...[...peers.heights].flatMap(([node, height]) => (peers.links.has(node) ? height : [])))
+  return [...state.peers.heights].some(([node, height]) => height > tipHeight(state) && state.peers.links.has(node))
 }

@@ -14,7 +14,7 @@ interface Signed {
   readonly places: Map<string, string>
   /** The tokens under which masters have logged each request. A disk does not show them: compaction writes the newest one again. */
   readonly logged: Map<string, readonly Token[]>
-  lock: (SignLock & SignPlace) | null
+  lock: (SignLock & { readonly round: number }) | null
   /** The highest place with a signature. */
   last: SignPlace | null
   /** The heights at which another signer has used the key. */
@@ -76,18 +76,16 @@ export class Signatures {
     const binds = lock !== null && lock.height === height && compareTokens(lock.token, token) < 0
     const against = (locked: Hash) =>
       block !== locked && (step === 'prevote' || (step === 'precommit' && block !== null))
-    // An engine had asked for this very vote, with the lock in mind or before it, and its signature never left. It is that engine's vote, only late.
-    const isLate = signed.logged.get(requestKey(ask))?.some((by) => {
-      return (
-        lock !== null &&
-        (sameToken(by, lock.token) || (compareTokens(by, lock.token) < 0 && comparePlaces(ask, lock) < 0))
-      )
-    })
+    // An engine had asked for this very vote, with the lock in mind or earlier in its round, and its signature never left. It is that engine's vote, only late.
+    const isOfRound = step === 'prevote' && round === lock?.round
+    const counts = (by: Token) =>
+      lock !== null && (sameToken(by, lock.token) || (isOfRound && compareTokens(by, lock.token) < 0))
+    const isLate = signed.logged.get(requestKey(ask))?.some(counts)
     if (binds && against(lock.block) && against(lastLocked(host, lock)) && !isLate) {
       const what = `${host.node} signs ${place} for ${block} under ${formatToken(token)}, but ${lock.block} is locked`
       this.#scene.breach('SG2 the lock of an engine survives a switch', what)
     }
-    if (step === 'precommit' && block !== null) signed.lock = { height, round, step, block, token }
+    if (step === 'precommit' && block !== null) signed.lock = { height, round, block, token }
   }
 
   #of(cluster: ClusterId): Signed {

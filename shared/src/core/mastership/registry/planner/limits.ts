@@ -37,7 +37,7 @@ export function holdsOf({ policy, switches: { last, living } }: FoundedRegistry)
   const holds: Hold[] = []
   if (last !== null) {
     const why =
-      last.from === null ? 'the registry has just been restored' : `a switch has just replaced ${last.from} as master`
+      last.from === null ? 'the master has just got its grant' : `a switch has just replaced ${last.from} as master`
     holds.push({ node: last.from, since: last.at, until: (last.at + policy.settleTimeMs) as UnixMs, why })
   }
   if (living.length >= policy.switchesPerHour) {
