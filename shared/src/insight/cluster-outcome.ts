@@ -135,14 +135,7 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
     return { ...goesOn('recovers', next, silentMs), ...fallback }
   }
   if (master !== undefined) return goesOn(drops ? 'drops-standby' : 'unaffected', next, silentMs)
-  const [, ...heard] = firstClaimants(standbys.filter(hasArbiter), (a, b) => stayLinked(a, b, loss))
-  // A standby that the asked nodes do not hear may only lack the link with them.
-  const mayRun = (node: NodeFacts) => !node.up && node.silence !== 'refused' && isLeft({ ...node, up: true }, loss)
-  const unheard =
-    facts.source === 'member'
-      ? nodes.filter((node) => node.role === 'standby' && node.obstacles.length === 0 && mayRun(node))
-      : []
-  const rivals = [...heard, ...unheard]
+  const [, ...rivals] = firstClaimants(standbys.filter(hasArbiter), (a, b) => stayLinked(a, b, loss))
   return {
     ...goesOn('fails-over', next, silentMs),
     ...(rivals.length > 0 && { rivals: rivals.map(({ node }) => node) }),

@@ -9,6 +9,7 @@ import { type Diagnosis, diagnose, isWell } from '@baton/shared/insight/diagnosi
 import type { Problem } from '@baton/shared/insight/find-problems'
 import { nodesOf } from '@baton/shared/insight/node-state'
 import { settle } from '@baton/shared/insight/steps'
+import { possibleSuccessors } from '@baton/shared/insight/successors'
 import { describeWorld, unsettled } from '../../support/world/checks.ts'
 import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
@@ -261,8 +262,9 @@ class Judge implements Verdict {
     }
     if (!(await this.#poll(SETTLED_MS, hasEqualLogs))) return false
     const announced = this.#seen.flatMap(({ name, overview, asked, asksControlPlane }) => {
-      const next = withoutMaster(overview, overview.clusters.find((facts) => facts.cluster === cluster)!)
-      const to: readonly string[] = [next.master!, ...(next.rivals ?? [])]
+      const facts = overview.clusters.find((one) => one.cluster === cluster)!
+      const next = withoutMaster(overview, facts)
+      const to: readonly string[] = possibleSuccessors(facts, next)
       const sees = (node: string) => asksControlPlane || asked.some((host) => host.node === node)
       return next.outcome === 'fails-over' ? { name, to, sees } : []
     })

@@ -167,8 +167,13 @@ test('[SP2] no order of starting moves a master, although each link opens only a
     },
   )
   // The third member gets its master just before the wait of the first two ends.
-  fc.assert(property, { seed: 897053578, path: '4', numRuns: 1, endOnFailure: true })
-  fc.assert(property, { seed: seedOr(74), numRuns: times(150, 40), endOnFailure: true })
+  const starts = [7143, 6037, 4315, 5886, 3182, 3582, 8762, 11007]
+  const dials = [
+    129, 419, 1489, 1373, 1496, 1156, 752, 233, 304, 61, 424, 354, 1284, 1029, 1128, 507, 686, 1397, 1333, 949, 1383,
+    394, 939, 797, 140, 828, 1356, 986, 95, 403, 1194, 465, 623, 131, 1333, 1271, 161, 1126, 954, 1146, 1376, 576, 529,
+    880, 461, 1298, 28, 433, 629, 397, 1167, 554, 774, 729, 359, 1163, 1332, 553, 460, 1044, 1013, 825, 113, 970,
+  ]
+  fc.assert(property, { seed: seedOr(74), numRuns: times(150, 40), examples: [[starts, dials]], endOnFailure: true })
 })
 
 function breakArbiterNodes(world: World, cluster: string, step: ArbiterMessage['m'], restarts: Host | null): void {

@@ -4,6 +4,7 @@ import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
 import { hasRunningMaster } from '@baton/shared/insight/node-state'
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
+import { possibleSuccessors } from '@baton/shared/insight/successors'
 import type { Switch } from '@baton/shared/insight/switches'
 import { useState } from 'preact/hooks'
 import type { ConsoleOperation } from '../../protocol.ts'
@@ -128,7 +129,8 @@ function OneCluster({ seen, facts }: Shown) {
 
 function Readiness({ seen, facts }: Shown) {
   const { cluster: texts, diagnosis } = t()
-  const { cluster, outcome, master, rivals = [], silentMs, reasons } = withoutMaster(seen, facts)
+  const next = withoutMaster(seen, facts)
+  const { cluster, outcome, silentMs, reasons } = next
   if (outcome === 'unknown')
     return (
       <Verdict tone="plain" says={texts.unknown(cluster)}>
@@ -137,7 +139,7 @@ function Readiness({ seen, facts }: Shown) {
     )
   if (outcome === 'fails-over')
     return (
-      <Verdict tone="good" says={texts.yes(cluster, [master, ...rivals].join(' / '))}>
+      <Verdict tone="good" says={texts.yes(cluster, possibleSuccessors(facts, next).join(' / '))}>
         {texts.when(facts.master!.node, span(silentMs!))}
       </Verdict>
     )
