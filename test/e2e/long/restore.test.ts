@@ -94,26 +94,32 @@ test('[RG8, RG13, GU2, ID7] an old copy of a control plane grants nothing while 
   expect(load.failures).toEqual([])
 })
 
-test('[RG8] if the registry reaches the generation that raise-generation has read, only --yes goes on to the next', async () => {
+test('[RG8] if the registry reaches the generation that raise-generation has read, only --yes goes on to the next, if something is left to do', async () => {
   await makeOwnerToken('c3')
   const { status } = AuthorityClient.prototype
-  const raiseLate = (options: { readonly yes?: true }) => {
+  const restored = (generation: number) =>
+    expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation, frozen: null })
+  const raiseLate = (options: { readonly yes?: true; readonly bar?: string[] }) => {
     vi.spyOn(AuthorityClient.prototype, 'status').mockImplementationOnce(async function (
       this: AuthorityClient,
       cluster,
     ) {
       const read = await status.call(this, cluster)
       expect(await as('c3', 'restore', 'raise-generation', 'c3', '--yes')).toMatchObject({ status: 0 })
+      await restored((read.state?.generation ?? 0) + 1)
       return read
     })
     return raiseGeneration('c3', { authorityUrl: network.authorityUrl, token: tokenOf('c3'), ...options })
   }
   await expect(raiseLate({})).rejects.toThrow('generation 1 has turned out to be taken: nothing was done')
   await raiseLate({ yes: true })
-  await expect.poll(() => stateOf('c3'), { timeout: STEP_MS_MAX }).toMatchObject({ generation: 3, frozen: null })
+  expect(await stateOf('c3')).toMatchObject({ generation: 2, frozen: null })
+  await raiseLate({ yes: true, bar: ['c3-n8'] })
+  await restored(4)
+  expect(await stateOf('c3')).toMatchObject({ bars: ['c3-n8'] })
   const bars = ['--bar', 'c3-n1', '--bar', 'c3-n9']
   const given = await as('c3', 'restore', 'raise-generation', 'c3', '--to', '3', ...bars, '--yes')
-  expect(given).toMatchObject({ status: 65, errors: expect.stringContaining('must be above 3') })
+  expect(given).toMatchObject({ status: 65, errors: expect.stringContaining('must be above 4') })
   expect(given.errors.match(/knows no node \S+/g)).toEqual(['knows no node c3-n9:'])
 }, 90_000)
 

@@ -1,5 +1,6 @@
-import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { type Loss, NO_LOSS, withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
+import { possibleSuccessors } from '@baton/shared/insight/successors'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
@@ -56,6 +57,17 @@ describe('a loss', () => {
     const others = overviewOf({}).clusters.flatMap(({ nodes }) => nodes.filter(({ node }) => node !== 'c1-n1'))
     const all = Object.fromEntries(others.map(({ node }) => [node, away]))
     expect(outcome('c1-n1', all)).toMatchObject({ outcome: 'stops', reasons: ['no-control-plane'] })
+  })
+
+  test.each([
+    ['member', {}, ['c1-n2', 'c1-n3']],
+    ['member', { silence: 'refused' }, ['c1-n2']],
+    ['member', { obstacles: ['barred'] }, ['c1-n2']],
+    ['control-plane', {}, ['c1-n2']],
+  ])('a standby that the %s does not hear, with %j, leaves the successors %j', (source, facts, expected) => {
+    const overview = overviewOf({ c1: { source }, 'c1-n3': { role: 'standby', up: false, ...facts } })
+    const c1 = overview.clusters[0]!
+    expect(possibleSuccessors(c1, withoutMaster(overview, c1))).toEqual(expected)
   })
 
   test('[RC1] two recoveries at once stop the chain', () => {

@@ -6,7 +6,9 @@ import type { AuthorityClient } from '../../client/authority-client.ts'
 import { printWarning } from '../../platform/program/command-io.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions, Options } from './commands.ts'
-import { connectAndPerform, perform } from './perform.ts'
+import { connectAndPerform, perform, report } from './perform.ts'
+
+type Status = Awaited<ReturnType<AuthorityClient['status']>>
 
 /** RG8. */
 export async function freeze(cluster: string, options: OperationOptions): Promise<void> {
@@ -20,23 +22,35 @@ export async function raiseGeneration(cluster: string, options: Options['restore
     const orders = (options.order ?? []).map((node) => {
       return { id: randomUUID(), node, cause: 'operator', why: options.reason ?? 'repeated in a restore' }
     })
-    await warnOfUnknown(client, cluster, options)
+    const bars = options.bar ?? []
+    const before = await client.status(cluster)
+    warnOfUnknown(cluster, before, options)
     const raiseTo = async (generation: number) => {
       const danger = `Generation ${generation} voids the recorded master and sync set: no node can take over until all have shown what they have stored.`
-      const fields = { generation, bars: options.bar ?? [], orders }
-      await perform(client, { name: 'raise-generation', cluster, fields, danger }, options)
+      await perform(
+        client,
+        { name: 'raise-generation', cluster, fields: { generation, bars, orders }, danger },
+        options,
+      )
     }
     if (options.to !== undefined) return raiseTo(options.to)
-    const generation = await nextGenerationOf(client, cluster)
+    const generation = nextGenerationOf(before)
     await raiseTo(generation).catch(async (error: unknown) => {
       if (!(error instanceof BatonError) || error.code !== 'BAD_REQUEST') throw error
-      // RG13: a registry that restores itself takes the same generation.
-      const next = await nextGenerationOf(client, cluster)
+      // RG13: a registry that restores itself takes the same generation, and so does a second operator.
+      const now = await client.status(cluster)
+      const { state } = now
+      const next = nextGenerationOf(now)
       if (next <= generation) throw error
       const reached = `generation ${generation} has turned out to be taken`
       if (options.yes !== true) {
         const remedy = `check with \`baton explain ${cluster}\` whether it still needs this command`
         throw new BatonError('BAD_REQUEST', `${reached}: nothing was done`, { remedy })
+      }
+      const isRestored = state !== null && now.nextGeneration === undefined && typeof state.frozen !== 'string'
+      if (isRestored && orders.length === 0 && bars.every((node) => state.bars.some((one) => one === node))) {
+        printWarning(`${reached}, and its restore has ended: nothing is left to do`, options)
+        return report({ state, events: [] }, options.dryRun === true, options)
       }
       printWarning(reached, options)
       await raiseTo(next)
@@ -45,17 +59,14 @@ export async function raiseGeneration(cluster: string, options: Options['restore
 }
 
 /** No refusal: an old registry does not know the nodes that have joined since. */
-async function warnOfUnknown(client: AuthorityClient, cluster: string, options: Options['restore']['raiseGeneration']) {
+function warnOfUnknown(cluster: string, { state, heard }: Status, options: Options['restore']['raiseGeneration']) {
   const named = [...(options.bar ?? []), ...(options.order ?? [])]
-  if (named.length === 0) return
-  const { state, heard } = await client.status(cluster)
   const known: readonly string[] = [...(state?.members ?? []), ...heard].map(({ node }) => node)
   for (const node of new Set(named.filter((one) => !known.includes(one))))
     printWarning(`the registry of ${cluster} knows no node ${node}: check the name`, options)
 }
 
-async function nextGenerationOf(client: AuthorityClient, cluster: string): Promise<number> {
-  const { state, nextGeneration } = await client.status(cluster)
+function nextGenerationOf({ state, nextGeneration }: Status): number {
   if (nextGeneration !== undefined) return nextGeneration
   if (state !== null) return state.generation + 1
   throw new BatonError('BAD_REQUEST', 'the registry is empty, so it cannot number the next generation', {

@@ -20,7 +20,7 @@ const AFTER_CUT_MS = 10_000
 
 interface Known {
   readonly address: string
-  /** Null: never, or longer ago than `FAILING_MS_MAX`. */
+  /** The last answer, or the last pause of the probes after one. Null: never, or longer ago than `FAILING_MS_MAX`. */
   readonly answeredAt: number | null
   /** In a row. */
   readonly failures: number

@@ -92,8 +92,8 @@ export class ChainWatch {
   }
 
   /**
-   * After a restart, the time for a stall begins anew. Until it has passed, an overdue block that this master votes on shows nothing.
-   * Nor does a node that is ahead, but gets no further.
+   * Whether this node cannot tell if the chain moves, although a block is overdue. That is so while it votes and the time for a stall has not passed,
+   * which begins anew at a restart. It is also so while the node is behind peers whose heights have stopped rising.
    */
   isInDoubt(): boolean {
     if (!this.isBlockDue()) return false

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
-import { isFolderLocked, lockFolder } from '../../platform/files/folder-lock.ts'
+import { lockFolder, whileLocked } from '../../platform/files/folder-lock.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { type ChainTables, chainTables, rowOf } from './chain-tables.ts'
@@ -62,12 +62,14 @@ export function deleteStateFile(folder: string): void {
   for (const end of ['', ...JOURNALS]) rmSync(join(folder, STATE_FILE + end), { force: true })
 }
 
-/** LM7: the copies of a state that a crash has left may fill the disk. They go before the folder is locked, because that is a write too. */
+/** LM7: the copies of a state that a crash has left may fill the disk. They go before the store is opened, because that is a write. */
 export function deleteStateCopies(folder: string): void {
-  if (![STATE_FILE, SERVED_STATES].some((name) => existsSync(join(folder, name))) || isFolderLocked(folder)) return
+  if (![STATE_FILE, SERVED_STATES].some((name) => existsSync(join(folder, name)))) return
   try {
-    deleteStateFile(folder)
-    rmSync(join(folder, SERVED_STATES), { recursive: true, force: true })
+    whileLocked(folder, () => {
+      deleteStateFile(folder)
+      rmSync(join(folder, SERVED_STATES), { recursive: true, force: true })
+    })
   } catch (error) {
     throw storageError(error, folder, 'delete the copies of a state')
   }

@@ -5,7 +5,7 @@
  *
  * POSIX releases such a lock as soon as *any* descriptor of the file is closed in the process, so nothing else may open it.
  */
-import { existsSync, truncateSync } from 'node:fs'
+import { accessSync, constants, existsSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
@@ -13,7 +13,7 @@ import { type Holder, inWords, readHolder, writeHolder } from './lock-holder.ts'
 import { isBusy, isDamaged, storageError } from './storage-error.ts'
 
 export const LOCK_FILE = 'node.lock'
-/** `isFolderLocked` takes the lock for a moment, which must not keep a node from starting. */
+/** `whileLocked` takes the lock for a moment, which must not keep a node from starting. */
 const WAIT_MS = 100
 
 export interface FolderLock {
@@ -39,14 +39,31 @@ export function lockFolder(folder: string): FolderLock {
 
 /** Writes nothing. False also when this process may not write the lock, and so cannot tell. */
 export function isFolderLocked(folder: string): boolean {
+  return whileLocked(folder, () => undefined) === 'in-use'
+}
+
+/** Does `work` only if no process holds the lock, and keeps others out meanwhile. It does not enter this process as the holder, so it works on a full disk. */
+export function whileLocked(folder: string, work: () => void): 'done' | 'in-use' | 'unknown' {
   const file = join(folder, LOCK_FILE)
-  if (!existsSync(file)) return false
+  let database: DatabaseSync | undefined
   try {
-    using database = new DatabaseSync(file, { timeout: WAIT_MS })
+    // For a file that it cannot write, SQLite would begin a transaction without the lock.
+    accessSync(file, constants.W_OK)
+    database = new DatabaseSync(file, { timeout: WAIT_MS })
     database.exec('BEGIN IMMEDIATE')
-    return false
   } catch (error) {
-    return isBusy(error)
+    // A file that is missing has no holder. Nor has an empty one whose journal finds no space: SQLite asks for the lock first.
+    const isFree = database === undefined ? !existsSync(file) : !isBusy(error) && !isDamaged(error)
+    if (!isFree) {
+      database?.close()
+      return isBusy(error) ? 'in-use' : 'unknown'
+    }
+  }
+  try {
+    work()
+    return 'done'
+  } finally {
+    database?.close()
   }
 }
 

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync, readlinkSync, statSync, truncateSync, writeFileSync } from 'node:fs'
@@ -6,6 +6,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { whileLocked } from '../../../../node-runtime/src/platform/files/folder-lock.ts'
 import { inWords } from '../../../../node-runtime/src/platform/files/lock-holder.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
@@ -57,10 +58,28 @@ test('[EL6] a lock file that is damaged while a node holds it still keeps others
   for (const [, damage] of DAMAGES) {
     writeFileSync(file, whole)
     damage(file)
+    expect(whileLocked(folder, expect.unreachable)).not.toBe('done')
     expect(() => openSqliteStore({ folder })).toThrow(expect.objectContaining({ code: 'DATA_FOLDER_IN_USE' }))
   }
   child.kill('SIGKILL')
   await once(child, 'exit')
+  openSqliteStore({ folder }).close()
+}, 30_000)
+
+test('[LM7] work before the store is opened is done only if no process holds the lock, keeps others out, and writes nothing', async () => {
+  const folder = temporaryFolder()
+  expect(whileLocked(folder, () => undefined)).toBe('done')
+  const child = await running(folder)
+  expect(whileLocked(folder, expect.unreachable)).toBe('in-use')
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  const before = readFileSync(join(folder, 'node.lock'))
+  const startsAnother = () =>
+    expect(String(spawnSync(process.execPath, [WRITER, folder], { timeout: 20_000 }).stderr)).toContain(
+      'DATA_FOLDER_IN_USE',
+    )
+  expect(whileLocked(folder, startsAnother)).toBe('done')
+  expect(readFileSync(join(folder, 'node.lock'))).toEqual(before)
   openSqliteStore({ folder }).close()
 }, 30_000)
 

@@ -37,12 +37,14 @@ export function fetchKeptBlocks(
   let span: number = LIMITS.blockRange
   /** Since when every step has failed. */
   let failingSince: number | null = null
-  /** While the disk has no room: the smallest step, if that was fetched. Nothing is fetched until it would fit. */
-  let refused: readonly LedgerWrite[] | null = null
+  /** The writes of a step of one block that did not fit on the disk. Nothing is fetched until they would. */
+  let tooLarge: readonly LedgerWrite[] = []
+  /** The last obstacle was the disk, and not a peer. */
+  let lacksRoom = false
   node.alert('history-stuck', () =>
     failingSince === null || clock.now() - failingSince < LIMITS.stuckAfterMs
       ? null
-      : `this node lacks blocks that its retention is to keep: ${refused === null ? sources.obstacle : NO_ROOM}`,
+      : `this node lacks blocks that its retention is to keep: ${lacksRoom ? NO_ROOM : sources.obstacle}`,
   )
 
   const countedAge = () => ageOfFirst(store, setNow(node.state()).policy.heartbeatBlockMs)
@@ -100,28 +102,31 @@ export function fetchKeptBlocks(
   node.job({ everyMs: PAUSE_MS.idle }, async () => {
     const end = wantedBefore()
     const hasEarlier = (one: NodeId) => end !== null && copies.firstOf(one) < end - 2
-    copies.lacksKeptBlocks = links()
+    const isOffered = links()
       .open()
       .some((one) => hasEarlier(one.node))
-    if (!copies.lacksKeptBlocks) [failingSince, refused] = [null, null]
-    else if (!disk.fits(refused ?? [])) {
-      copies.lacksKeptBlocks = false
-      refused ??= []
+    const waitsForRoom = isOffered && !disk.fits(tooLarge)
+    copies.lacksKeptBlocks = isOffered && !waitsForRoom
+    if (waitsForRoom) {
+      lacksRoom = true
       failingSince ??= clock.now()
       return PAUSE_MS.idle
     }
+    tooLarge = []
+    if (!isOffered) [failingSince, lacksRoom] = [null, false]
     const peer = sources.next(hasEarlier)
     if (end === null || peer === undefined) return PAUSE_MS.idle
     try {
       const writes = await writesOf(peer, Math.max(copies.firstOf(peer), end - 2 - span) as Height, end)
       sources.served(peer)
-      if (writes === null || !disk.fits(writes)) {
-        refused = writes && (span === 1 ? writes : [])
+      lacksRoom = writes !== null && !disk.fits(writes)
+      if (writes === null || lacksRoom) {
+        if (writes !== null && span === 1) tooLarge = writes
         span = Math.ceil(span / 4)
         return PAUSE_MS.step
       }
       span = Math.min(span + 1, 4 * LIMITS.blockRange)
-      failingSince = refused = null
+      failingSince = null
       if (jobs.isStopped || wantedBefore() !== end) return PAUSE_MS.step
       const later = countedAge()
       store.apply(writes)
@@ -130,7 +135,7 @@ export function fetchKeptBlocks(
       driver.commitExecuted()
     } catch (error) {
       const why = messageOf(error)
-      refused = null
+      lacksRoom = false
       failingSince ??= clock.now()
       if (!jobs.isStopped && sources.failed(peer, why))
         log.warn({ event: 'history-refused', peer, why }, `earlier blocks cannot be fetched from ${peer}: ${why}`)

@@ -11,7 +11,7 @@ import { accepted } from './accepted.ts'
 import type { StateQuestions } from './state-questions.ts'
 
 export const PAST_BLOCK_PAUSES: Pauses = { firstMs: 1_000, mostMs: LIMITS.stuckAfterMs }
-/** LM7. */
+/** LM7: why a fetch of earlier blocks waits, for `history-stuck`. */
 export const NO_ROOM = 'they would leave its disk too little room for new blocks. Free space, or use a larger disk'
 
 /** At least the block `from`, verified from genesis. @throws Error with what is wrong with the peer's answer */

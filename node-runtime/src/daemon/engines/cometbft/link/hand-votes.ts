@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { lookup } from '../../../../platform/program/name-lookups.ts'
 import type { Address } from '../../../../platform/sockets/address.ts'
 import { bytesField, type Field, Message, messageOf, textField, varintField } from '../fields.ts'
 import { Channel } from './channel.ts'
@@ -23,7 +24,7 @@ const PAYLOAD_BYTES = 1_024
  * @throws Error if the node does not take this peer
  */
 export async function handVotes(address: Address, votes: readonly Uint8Array[]): Promise<void> {
-  const socket = connect({ ...address, signal: AbortSignal.timeout(LIMIT_MS) })
+  const socket = connect({ ...address, lookup, signal: AbortSignal.timeout(LIMIT_MS) })
   try {
     await once(socket, 'connect')
     socket.on('error', () => undefined)

@@ -128,7 +128,8 @@ function OneCluster({ seen, facts }: Shown) {
 }
 
 function Readiness({ seen, facts }: Shown) {
-  const { cluster: texts, diagnosis } = t()
+  const { cluster: texts, diagnosis, now } = t()
+  const named = (node: string) => (facts.nodes.find((one) => one.node === node)?.up ? node : `${node} (${now.down}?)`)
   const next = withoutMaster(seen, facts)
   const { cluster, outcome, silentMs, reasons } = next
   if (outcome === 'unknown')
@@ -139,7 +140,7 @@ function Readiness({ seen, facts }: Shown) {
     )
   if (outcome === 'fails-over')
     return (
-      <Verdict tone="good" says={texts.yes(cluster, possibleSuccessors(facts, next).join(' / '))}>
+      <Verdict tone="good" says={texts.yes(cluster, possibleSuccessors(facts, next).map(named).join(' / '))}>
         {texts.when(facts.master!.node, span(silentMs!))}
       </Verdict>
     )
