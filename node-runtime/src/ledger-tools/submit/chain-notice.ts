@@ -1,4 +1,4 @@
-/** Tells whoever waits for transactions that the chain has stalled, and which members are missing. */
+/** Tells whoever waits for transactions why they wait: the chain has stalled, or no node answers. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import { lacksResult } from '@baton/shared/core/chain/state/first-block'
@@ -11,22 +11,32 @@ type StatusClient = Pick<BatonClient, 'status'>
 
 const LOOK_MS = 2_000
 
-/** Writes one line when no transaction gets an answer because the chain has stalled. @returns ends the watch */
+/** While no transaction gets an answer, writes one line if the chain has stalled, and one if no node answers. @returns ends the watch */
 export function watchChain(client: StatusClient, tally: Tally, write: (text: string) => void): () => void {
   let before = -1
   let ended = false
+  let hasToldSilence = false
+  const answered = () => tally.executed + tally.refused + tally.failed
   const end = (): void => {
     ended = true
     clearInterval(timer)
   }
   const look = async (): Promise<void> => {
-    const answered = tally.executed + tally.refused + tally.failed
-    const isWaiting = answered === before
-    before = answered
-    const why = isWaiting ? await whyStalled(client) : null
-    if (why === null || ended) return
-    end()
-    write(`the transactions wait, because the chain has stalled: ${oneLine(why)}\n`)
+    const count = answered()
+    const isWaiting = count === before
+    before = count
+    if (!isWaiting) return
+    try {
+      const why = (await client.status({ retryForMs: hasToldSilence ? 0 : LOOK_MS })).chain?.stands?.why
+      if (why === undefined || ended) return
+      end()
+      write(`the transactions wait, because the chain has stalled: ${oneLine(why)}\n`)
+    } catch (error) {
+      const isSilent = error instanceof BatonError && error.code === 'UNREACHABLE' && answered() === count
+      if (!isSilent || ended || hasToldSilence) return
+      hasToldSilence = true
+      write(`the transactions wait, and are tried again until --retry-for is over: ${oneLine(error.message)}\n`)
+    }
   }
   const timer = setInterval(() => void look(), LOOK_MS)
   return end
