@@ -44,6 +44,8 @@ async function workerPlugins() {
   return [cloudflareTest({ wrangler: { configPath: './wrangler.toml' }, miniflare: { bindings } })]
 }
 
+const plugins = await workerPlugins()
+
 /**
  * In a fresh clone, vitest starts the largest files first. The tests in workerd and the scenarios take long, and would keep one core busy at the end. The
  * files of a project stay together, because they share a process only if they follow each other.
@@ -123,14 +125,15 @@ export default defineConfig({
         },
       },
       {
-        plugins: await workerPlugins(),
+        plugins,
         test: {
           name: 'worker',
           expect: POLL,
           include: ['test/worker/**/*.test.ts'],
           testTimeout: LONG ? 240_000 : 60_000,
           // Every file has a workerd of its own, into which each module travels by itself: libraries of a hundred modules go as one.
-          deps: { optimizer: { ssr: { enabled: true, include: LIBRARIES } } },
+          // Without the plugin, Vite would write other bundles into the same folder, under a run of this project that reads them.
+          deps: { optimizer: { ssr: { enabled: plugins.length > 0, include: LIBRARIES } } },
         },
       },
     ],
