@@ -358,5 +358,7 @@ async function refusedWhileAMemberIsAway(): Promise<void> {
     output: expect.stringContaining('would stop the chain'),
   })
   for (const node of away) reader.startNode(node)
-  await reader.shown(`baton member submit leave.signed.json --dry-run ${GENESIS}`, /nothing was sent/, at('c1'))
+  // Each node has its own links and its own votes for the newest block, so this waits for the node that the page asks.
+  const dryRun = `baton member submit leave.signed.json --dry-run ${GENESIS} --url c1-n1.x.example.org:7101`
+  await reader.shown(dryRun, /nothing was sent/, at('c1'))
 }
