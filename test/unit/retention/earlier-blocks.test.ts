@@ -38,6 +38,19 @@ test('[AR9] a node finds a transaction whose height it has forgotten, and serves
   await holding
 })
 
+test('[AR9] a node serves a block that it has archived and dropped just after its last read', SLOWLY, async () => {
+  const network = new SignedConsortium(genesis, freshFolder())
+  for (let block = 0; block < 9; block++) await network.put(`${block}`)
+  const { folder, earlier } = await afterDropping(network)
+  using _ = vi.spyOn(performance, 'now').mockReturnValue(0)
+  await earlier.blocksFrom(1 as Height, 60_000)
+  for (let block = 9; block < 27; block++) await network.put(`${block}`)
+  await archiveAll(portsOf(network, folder))
+  while (dropSome(network.store, network.chain, { excessBytes: 1e9 }) > 0);
+  expect((await earlier.blocksFrom(12 as Height, 60_000))[0]!.block.header.height).toBe(12)
+  network.store.close()
+})
+
 test('[AR9, RC5] a node serves no archived block that it knows to be given up', SLOWLY, async () => {
   const network = new SignedConsortium(genesis, freshFolder())
   for (let block = 0; block < 9; block++) await network.put(`${block}`)

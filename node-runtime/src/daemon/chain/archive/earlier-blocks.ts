@@ -40,7 +40,7 @@ interface Search {
 export class EarlierBlocks {
   readonly #ports: EarlierBlocksPorts
   #trust: { readonly of: string; readonly trust: BookTrust } | null = null
-  #listed: { readonly at: number; readonly folder: ArchiveFolder } | null = null
+  #listed: { readonly at: number; readonly first: Height; readonly folder: ArchiveFolder } | null = null
   /** Readers mostly go on in the page that they have read last. */
   #page: readonly ArchivedBlock[] = []
   readonly #searches = new Map<Hash, Search>()
@@ -121,11 +121,13 @@ export class EarlierBlocks {
     return null
   }
 
+  /** A listing from before a drop may lack the file of the dropped blocks. */
   async #folder(): Promise<ArchiveFolder> {
-    const { folder: path, genesis } = this.#ports
-    if (this.#listed !== null && performance.now() - this.#listed.at < FRESH_MS) return this.#listed.folder
+    const { folder: path, genesis, reader } = this.#ports
+    const first = firstBlock(reader)
+    if (this.#listed?.first === first && performance.now() - this.#listed.at < FRESH_MS) return this.#listed.folder
     const folder = await ArchiveFolder.list(path, genesisHash(sha256, genesis))
-    this.#listed = { at: performance.now(), folder }
+    this.#listed = { at: performance.now(), first, folder }
     return folder
   }
 
