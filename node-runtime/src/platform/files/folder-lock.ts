@@ -16,6 +16,8 @@ export const LOCK_FILE = 'node.lock'
 /** `whileLocked` takes the lock for a moment, which must not keep a node from starting. */
 const WAIT_MS = 100
 
+type Attempt = 'done' | 'in-use' | 'damaged' | 'unknown'
+
 export interface FolderLock {
   release(): void
 }
@@ -28,9 +30,7 @@ export function lockFolder(folder: string): FolderLock {
     if (!isDamaged(error)) throw failure(error, folder)
   }
   try {
-    // The file has no data worth keeping. It is emptied, not replaced, because the kernel's lock belongs to this file: a process that holds the lock
-    // keeps it.
-    truncateSync(join(folder, LOCK_FILE))
+    repair(folder)
     return lock(folder)
   } catch (error) {
     throw failure(error, folder)
@@ -39,11 +39,23 @@ export function lockFolder(folder: string): FolderLock {
 
 /** Writes nothing. False also when this process may not write the lock, and so cannot tell. */
 export function isFolderLocked(folder: string): boolean {
-  return whileLocked(folder, () => undefined) === 'in-use'
+  return tryLocked(folder, () => undefined) === 'in-use'
 }
 
 /** Does `work` only if no process holds the lock, and keeps others out meanwhile. It does not enter this process as the holder, so it works on a full disk. */
-export function whileLocked(folder: string, work: () => void): 'done' | 'in-use' | 'unknown' {
+export function whileLocked(folder: string, work: () => void): Attempt {
+  const attempt = tryLocked(folder, work)
+  if (attempt !== 'damaged') return attempt
+  repair(folder)
+  return tryLocked(folder, work)
+}
+
+/** The file has no data worth keeping. It is emptied, not replaced, because the kernel's lock belongs to this file: a process that holds the lock keeps it. */
+function repair(folder: string): void {
+  truncateSync(join(folder, LOCK_FILE))
+}
+
+function tryLocked(folder: string, work: () => void): Attempt {
   const file = join(folder, LOCK_FILE)
   let database: DatabaseSync | undefined
   try {
@@ -56,6 +68,7 @@ export function whileLocked(folder: string, work: () => void): 'done' | 'in-use'
     const isFree = database === undefined ? !existsSync(file) : !isBusy(error) && !isDamaged(error)
     if (!isFree) {
       database?.close()
+      if (isDamaged(error)) return 'damaged'
       return isBusy(error) ? 'in-use' : 'unknown'
     }
   }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readFileSync, readlinkSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { whileLocked } from '../../../../node-runtime/src/platform/files/folder-lock.ts'
 import { inWords } from '../../../../node-runtime/src/platform/files/lock-holder.ts'
@@ -41,6 +41,18 @@ test.each(DAMAGES)('[EL6] a lock file that is %s does not keep a node from its d
   again.close()
 })
 
+test.each(DAMAGES)(
+  '[LM7] a lock file that is %s does not hold back the work before the store is opened',
+  (_, damage) => {
+    const folder = temporaryFolder()
+    openSqliteStore({ folder }).close()
+    damage(join(folder, 'node.lock'))
+    const work = vi.fn()
+    expect(whileLocked(folder, work)).toBe('done')
+    expect(work).toHaveBeenCalledOnce()
+  },
+)
+
 async function running(folder: string): Promise<ChildProcess> {
   const child = spawn(process.execPath, [WRITER, folder], { stdio: ['ignore', 'pipe', 'inherit'] })
   onTestFinished(async () => {
@@ -58,7 +70,9 @@ test('[EL6] a lock file that is damaged while a node holds it still keeps others
   for (const [, damage] of DAMAGES) {
     writeFileSync(file, whole)
     damage(file)
-    expect(whileLocked(folder, expect.unreachable)).not.toBe('done')
+    expect(whileLocked(folder, expect.unreachable)).toBe('in-use')
+    writeFileSync(file, whole)
+    damage(file)
     expect(() => openSqliteStore({ folder })).toThrow(expect.objectContaining({ code: 'DATA_FOLDER_IN_USE' }))
   }
   child.kill('SIGKILL')
