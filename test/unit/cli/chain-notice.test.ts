@@ -28,16 +28,24 @@ test('a submission that waits because the chain has stalled says so once, with t
   end()
 })
 
-test('a submission that reaches no node says so once, and still tells of a later stall', async () => {
+test('a submission that reaches no node says so once for each outage, and still tells of a later stall', async () => {
   const tally = { total: 9, skipped: 0, executed: 0, refused: 0, failed: 0 }
   const written: string[] = []
   const status = vi.fn(client.status).mockRejectedValue(new BatonError('UNREACHABLE', 'no answer from http://host'))
   const end = watchChain({ status }, tally, (text) => void written.push(text))
   await vi.advanceTimersByTimeAsync(20_000)
-  expect(written).toEqual([expect.stringContaining('until --retry-for is over: no answer from http://host')])
+  const silence =
+    'no node answers, and each request is tried again until --retry-for is over: no answer from http://host\n'
+  expect(written).toEqual([silence])
+  tally.executed += 1
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect(written).toEqual([silence, silence])
+  status.mockResolvedValueOnce({} as NodeStatus)
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect(written).toEqual([silence, silence, silence])
   status.mockImplementation(client.status)
   await vi.advanceTimersByTimeAsync(20_000)
-  expect(written.slice(1)).toEqual([expect.stringContaining(WHY)])
+  expect(written.slice(3)).toEqual([expect.stringContaining(WHY)])
   end()
 })
 

@@ -11,7 +11,7 @@ type StatusClient = Pick<BatonClient, 'status'>
 
 const LOOK_MS = 2_000
 
-/** While no transaction gets an answer, writes one line if the chain has stalled, and one if no node answers. @returns ends the watch */
+/** While no transaction gets an answer, writes one line if the chain has stalled, and one each time that the nodes fall silent. @returns ends the watch */
 export function watchChain(client: StatusClient, tally: Tally, write: (text: string) => void): () => void {
   let before = -1
   let ended = false
@@ -25,9 +25,11 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
     const count = answered()
     const isWaiting = count === before
     before = count
+    hasToldSilence &&= isWaiting
     if (!isWaiting) return
     try {
       const why = (await client.status({ retryForMs: hasToldSilence ? 0 : LOOK_MS })).chain?.stands?.why
+      hasToldSilence = false
       if (why === undefined || ended) return
       end()
       write(`the transactions wait, because the chain has stalled: ${oneLine(why)}\n`)
@@ -35,7 +37,7 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
       const isSilent = error instanceof BatonError && error.code === 'UNREACHABLE' && answered() === count
       if (!isSilent || ended || hasToldSilence) return
       hasToldSilence = true
-      write(`the transactions wait, and are tried again until --retry-for is over: ${oneLine(error.message)}\n`)
+      write(`no node answers, and each request is tried again until --retry-for is over: ${oneLine(error.message)}\n`)
     }
   }
   const timer = setInterval(() => void look(), LOOK_MS)
