@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
 import { type Holder, inWords, readHolder, writeHolder } from './lock-holder.ts'
-import { isBusy, isDamaged, storageError } from './storage-error.ts'
+import { isBusy, isDamaged, isReadOnly, storageError } from './storage-error.ts'
 
 export const LOCK_FILE = 'node.lock'
 /** `whileLocked` takes the lock for a moment, which must not keep a node from starting. */
@@ -27,7 +27,7 @@ export function lockFolder(folder: string): FolderLock {
   try {
     return lock(folder)
   } catch (error) {
-    if (!isDamaged(error)) throw failure(error, folder)
+    if (!needsRepair(error)) throw failure(error, folder)
   }
   try {
     repair(folder)
@@ -50,6 +50,11 @@ export function whileLocked(folder: string, work: () => void): Attempt {
   return tryLocked(folder, work)
 }
 
+/** A damaged header can make the file read-only. If its permissions do, the repair fails with their error. */
+function needsRepair(error: unknown): boolean {
+  return isDamaged(error) || isReadOnly(error)
+}
+
 /** The file has no data worth keeping. It is emptied, not replaced, because the kernel's lock belongs to this file: a process that holds the lock keeps it. */
 function repair(folder: string): void {
   truncateSync(join(folder, LOCK_FILE))
@@ -65,10 +70,10 @@ function tryLocked(folder: string, work: () => void): Attempt {
     database.exec('BEGIN IMMEDIATE')
   } catch (error) {
     // A file that is missing has no holder. Nor has an empty one whose journal finds no space: SQLite asks for the lock first.
-    const isFree = database === undefined ? !existsSync(file) : !isBusy(error) && !isDamaged(error)
+    const isFree = database === undefined ? !existsSync(file) : !isBusy(error) && !needsRepair(error)
     if (!isFree) {
       database?.close()
-      if (isDamaged(error)) return 'damaged'
+      if (needsRepair(error)) return 'damaged'
       return isBusy(error) ? 'in-use' : 'unknown'
     }
   }

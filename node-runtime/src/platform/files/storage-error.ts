@@ -7,6 +7,7 @@ import { BatonError } from '@baton/shared/base/errors'
 
 /** Primary result codes: https://sqlite.org/rescode.html. An extended code has its primary one in the low byte. */
 const BUSY = 5
+const READ_ONLY = 8
 const CORRUPT = 11
 const FULL = 13
 const CONSTRAINT = 19
@@ -27,6 +28,11 @@ function isSqliteError(error: unknown): error is SqliteError {
 
 export function isBusy(error: unknown): boolean {
   return isSqliteError(error) && (error.errcode & 0xff) === BUSY
+}
+
+/** The permissions of the file forbid a write, or its header does. */
+export function isReadOnly(error: unknown): boolean {
+  return isSqliteError(error) && error.errcode === READ_ONLY
 }
 
 /** The file is not a database, or a damaged one. */
