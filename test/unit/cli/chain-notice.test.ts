@@ -28,14 +28,18 @@ test('a submission that waits because the chain has stalled says so once, with t
   end()
 })
 
-test('a submission that reaches no node says so once for each outage, and still tells of a later stall', async () => {
+test('a submission that reaches no node says so once for each outage, also before and after a stall', async () => {
   const tally = { total: 9, skipped: 0, executed: 0, refused: 0, failed: 0 }
   const written: string[] = []
-  const status = vi.fn(client.status).mockRejectedValue(new BatonError('UNREACHABLE', 'no answer from http://host'))
+  const unreachable = new BatonError('UNREACHABLE', 'no answer from http://host')
+  const status = vi.fn(client.status).mockRejectedValue(unreachable)
   const end = watchChain({ status }, tally, (text) => void written.push(text))
   await vi.advanceTimersByTimeAsync(20_000)
   const silence =
     'no node answers, and each request is tried again until --retry-for is over: no answer from http://host\n'
+  // A wrong line of the input is no answer of a node.
+  tally.failed += 1
+  await vi.advanceTimersByTimeAsync(20_000)
   expect(written).toEqual([silence])
   tally.executed += 1
   await vi.advanceTimersByTimeAsync(20_000)
@@ -46,6 +50,9 @@ test('a submission that reaches no node says so once for each outage, and still 
   status.mockImplementation(client.status)
   await vi.advanceTimersByTimeAsync(20_000)
   expect(written.slice(3)).toEqual([expect.stringContaining(WHY)])
+  status.mockRejectedValue(unreachable)
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect(written.slice(4)).toEqual([silence])
   end()
 })
 

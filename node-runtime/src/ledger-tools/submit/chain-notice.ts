@@ -11,37 +11,37 @@ type StatusClient = Pick<BatonClient, 'status'>
 
 const LOOK_MS = 2_000
 
-/** While no transaction gets an answer, writes one line if the chain has stalled, and one each time that the nodes fall silent. @returns ends the watch */
+/** While no transaction gets into a block, writes one line each time that the chain stalls or the nodes fall silent. @returns ends the watch */
 export function watchChain(client: StatusClient, tally: Tally, write: (text: string) => void): () => void {
   let before = -1
   let ended = false
-  let hasToldSilence = false
-  const answered = () => tally.executed + tally.refused + tally.failed
-  const end = (): void => {
-    ended = true
-    clearInterval(timer)
+  let told: 'stall' | 'silence' | null = null
+  const decided = () => tally.executed + tally.refused
+  const tell = (trouble: typeof told, text: string): void => {
+    if (ended || decided() !== before || told === trouble) return
+    told = trouble
+    write(`${oneLine(text)}\n`)
   }
-  const look = async (): Promise<void> => {
-    const count = answered()
-    const isWaiting = count === before
-    before = count
-    hasToldSilence &&= isWaiting
-    if (!isWaiting) return
+  const ask = async (): Promise<void> => {
     try {
-      const why = (await client.status({ retryForMs: hasToldSilence ? 0 : LOOK_MS })).chain?.stands?.why
-      hasToldSilence = false
-      if (why === undefined || ended) return
-      end()
-      write(`the transactions wait, because the chain has stalled: ${oneLine(why)}\n`)
+      const why = (await client.status({ retryForMs: told === 'silence' ? 0 : LOOK_MS })).chain?.stands?.why
+      if (why === undefined) told = null
+      else tell('stall', `the transactions wait, because the chain has stalled: ${why}`)
     } catch (error) {
-      const isSilent = error instanceof BatonError && error.code === 'UNREACHABLE' && answered() === count
-      if (!isSilent || ended || hasToldSilence) return
-      hasToldSilence = true
-      write(`no node answers, and each request is tried again until --retry-for is over: ${oneLine(error.message)}\n`)
+      if (!(error instanceof BatonError) || error.code !== 'UNREACHABLE') return
+      tell('silence', `no node answers, and each request is tried again until --retry-for is over: ${error.message}`)
     }
   }
-  const timer = setInterval(() => void look(), LOOK_MS)
-  return end
+  const look = async (): Promise<void> => {
+    if (decided() === before) await ask()
+    else [before, told] = [decided(), null]
+    if (!ended) timer = setTimeout(() => void look(), LOOK_MS)
+  }
+  let timer = setTimeout(() => void look(), LOOK_MS)
+  return () => {
+    ended = true
+    clearTimeout(timer)
+  }
 }
 
 /**
