@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
 import { type Holder, inWords, readHolder, writeHolder } from './lock-holder.ts'
-import { isBusy, isDamaged, isReadOnly, storageError } from './storage-error.ts'
+import { isBusy, isDamaged, isUnwritable, storageError } from './storage-error.ts'
 
 export const LOCK_FILE = 'node.lock'
 /** `whileLocked` takes the lock for a moment, which must not keep a node from starting. */
@@ -50,9 +50,9 @@ export function whileLocked(folder: string, work: () => void): Attempt {
   return tryLocked(folder, work)
 }
 
-/** A damaged header can make the file read-only. If its permissions do, the repair fails with their error. */
+/** A damaged header can make the file unwritable. If its permissions do, the repair fails with their error. */
 function needsRepair(error: unknown): boolean {
-  return isDamaged(error) || isReadOnly(error)
+  return isDamaged(error) || isUnwritable(error)
 }
 
 /** The file has no data worth keeping. It is emptied, not replaced, because the kernel's lock belongs to this file: a process that holds the lock keeps it. */
@@ -67,7 +67,7 @@ function tryLocked(folder: string, work: () => void): Attempt {
     // For a file that it cannot write, SQLite would begin a transaction without the lock.
     accessSync(file, constants.W_OK)
     database = new DatabaseSync(file, { timeout: WAIT_MS })
-    database.exec('BEGIN IMMEDIATE')
+    takeLock(database)
   } catch (error) {
     // A file that is missing has no holder. Nor has an empty one whose journal finds no space: SQLite asks for the lock first.
     const isFree = database === undefined ? !existsSync(file) : !isBusy(error) && !needsRepair(error)
@@ -85,6 +85,13 @@ function tryLocked(folder: string, work: () => void): Attempt {
   }
 }
 
+function takeLock(database: DatabaseSync): void {
+  database.exec('BEGIN IMMEDIATE')
+  // A damaged header can ask for a WAL. SQLite has then locked another file, and missed a process that holds this one.
+  if (database.prepare('PRAGMA journal_mode').get()?.journal_mode === 'wal')
+    database.exec('ROLLBACK; PRAGMA journal_mode = DELETE; BEGIN IMMEDIATE')
+}
+
 function lock(folder: string): FolderLock {
   return lockFile(join(folder, LOCK_FILE), (holder) => inUse(folder, holder))
 }
@@ -93,11 +100,11 @@ function lock(folder: string): FolderLock {
 export function lockFile(file: string, whenHeld: (holder: Holder | null) => BatonError): FolderLock {
   const database = new DatabaseSync(file, { timeout: WAIT_MS })
   try {
-    database.exec('BEGIN IMMEDIATE')
+    takeLock(database)
     writeHolder(database)
     database.exec('COMMIT')
     // Between the two, another process may win; then this one fails with SQLITE_BUSY, as it should.
-    database.exec('BEGIN IMMEDIATE')
+    takeLock(database)
     return { release: () => database.close() }
   } catch (error) {
     const reason = isBusy(error) ? whenHeld(readHolder(database)) : error

@@ -6,6 +6,7 @@ import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 
 /** Primary result codes: https://sqlite.org/rescode.html. An extended code has its primary one in the low byte. */
+const ERROR = 1
 const BUSY = 5
 const READ_ONLY = 8
 const CORRUPT = 11
@@ -30,9 +31,9 @@ export function isBusy(error: unknown): boolean {
   return isSqliteError(error) && (error.errcode & 0xff) === BUSY
 }
 
-/** The permissions of the file forbid a write, or its header does. */
-export function isReadOnly(error: unknown): boolean {
-  return isSqliteError(error) && error.errcode === READ_ONLY
+/** For a statement that is known to be right: the permissions of the file forbid a write, or its header or schema does. */
+export function isUnwritable(error: unknown): boolean {
+  return isSqliteError(error) && [ERROR, READ_ONLY].includes(error.errcode)
 }
 
 /** The file is not a database, or a damaged one. */

@@ -22,8 +22,10 @@ const DAMAGES: readonly (readonly [string, (file: string) => void])[] = [
   ['cut at half of its length', (file) => truncateSync(file, statSync(file).size / 2)],
   ['full of noise', (file) => writeFileSync(file, randomBytes(statSync(file).size))],
   ['noise after its header', (file) => writeFileSync(file, headed(file))],
-  // Byte 18 is the version that a writer must know: https://sqlite.org/fileformat.html#file_format_version_numbers
+  // The bytes of the header: https://sqlite.org/fileformat.html#the_database_header
   ['marked as only for reading', (file) => writeFileSync(file, readFileSync(file).fill(9, 18, 19))],
+  ['marked as having a WAL', (file) => writeFileSync(file, readFileSync(file).fill(2, 19, 20))],
+  ['marked with an unknown schema format', (file) => writeFileSync(file, readFileSync(file).fill(9, 47, 48))],
 ]
 
 function headed(file: string): Buffer {
