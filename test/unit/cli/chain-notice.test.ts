@@ -1,6 +1,10 @@
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { BatonError } from '@baton/shared/base/errors'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
+import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { watchChain, withChain } from '../../../node-runtime/src/ledger-tools/submit/chain-notice.ts'
 
 const WHY = '3 of 4 votes are needed, c2 and c3 do not vote'
@@ -66,4 +70,24 @@ test('a submission that gives up names the missing members, and keeps its error 
   expect(await withChain(own, client, 'go on')).toBe(own)
   stands = false
   expect(await withChain(late, client, 'go on')).toBe(late)
+})
+
+async function serve(listener: RequestListener): Promise<string> {
+  const server = createServer(listener)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+test('a submission that gives up learns of the stall from a node that answers, although the first one is down', async () => {
+  vi.useRealTimers()
+  const down = await serve((request) => request.socket.destroy())
+  const up = await serve((_, response) => {
+    response.setHeader('content-type', 'application/json')
+    response.end(JSON.stringify({ node: 'c1-n2', chain: { stands: { why: WHY } } }))
+  })
+  const real = new BatonClient({ urls: [down, up] })
+  onTestFinished(() => real.close())
+  const error = await withChain(new BatonError('UNREACHABLE', 'no answer'), real, 'go on')
+  expect(error).toMatchObject({ message: expect.stringContaining(WHY) })
 })

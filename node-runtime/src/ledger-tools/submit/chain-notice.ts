@@ -10,6 +10,8 @@ import type { Tally } from './tally.ts'
 type StatusClient = Pick<BatonClient, 'status'>
 
 const LOOK_MS = 2_000
+/** Time to get past nodes that refuse the connection, to one that answers. */
+const ROUND_MS = 1_000
 
 /** While no transaction gets into a block, writes one line each time that the chain stalls or the nodes fall silent. @returns ends the watch */
 export function watchChain(client: StatusClient, tally: Tally, write: (text: string) => void): () => void {
@@ -24,7 +26,7 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
   }
   const ask = async (): Promise<void> => {
     try {
-      const why = (await client.status({ retryForMs: told === 'silence' ? 0 : LOOK_MS })).chain?.stands?.why
+      const why = (await client.status({ retryForMs: told === 'silence' ? ROUND_MS : LOOK_MS })).chain?.stands?.why
       if (why === undefined) told = null
       else tell('stall', `the transactions wait, because the chain has stalled: ${why}`)
     } catch (error) {
@@ -74,7 +76,7 @@ export async function withChain(error: unknown, client: StatusClient, goOn: stri
 
 async function whyStalled(client: StatusClient): Promise<string | null> {
   try {
-    return (await client.status({ retryForMs: 0 })).chain?.stands?.why ?? null
+    return (await client.status({ retryForMs: ROUND_MS })).chain?.stands?.why ?? null
   } catch {
     return null
   }
