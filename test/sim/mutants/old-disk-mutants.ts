@@ -297,7 +297,13 @@ const FALLBACK: readonly Mutant[] = [
     ENDING,
     'if (config.signs === true && !neverSignsAlone(state) && membersNow(state).length > 1) return false',
     '',
-    under('putBackUnseen', 2, { focus: ['putBackUnseen', 'confirmFenced'], safetyMs: 12_000, engines: true }),
+    // The only member of a network may fall back.
+    under('putBackUnseen', 2, {
+      focus: ['putBackUnseen', 'confirmFenced'],
+      network: [2, 2],
+      safetyMs: 12_000,
+      engines: true,
+    }),
   ),
   mutant(
     'fallback-not-recorded',
