@@ -215,8 +215,18 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'follower-vouches-for-logs',
     "a follower's view allows a fallback",
     sceneSpec('deniedShortLog'),
-    off(ADOPT, 'mark.syncSet.length + (mark.short?.length ?? 0) > 1'),
+    off(ADOPT, 'logs.length > 1'),
   ),
+  defect('doubted-log-cut', 'a restore lets the only log be cut unread', sceneSpec('doubtedOnlyLog'), [
+    ADOPT,
+    'short: logs',
+    'short: []',
+  ]),
+  defect('doubted-log-believed', 'a log that no follower vouches for ends a recovery', sceneSpec('doubtedOnlyLog'), [
+    ADOPT,
+    'mark.syncSet.some(isComplete)',
+    'true',
+  ]),
   defect('outsider-ends-recovery', 'a view from outside the sync set ends a recovery', sceneSpec('forgedEnd'), [
     ADOPT,
     'viewOf(registry, grant.node, syncSet)',

@@ -208,6 +208,30 @@ export const SCENES = {
       play.demand('RG13 no fallback is needed', () => play.deciding === to && play.isWhole(), 15_000)
     },
   },
+  doubtedOnlyLog: {
+    title: '[RG13, RC3] the only log is read before it is cut, although a restore has lost whether it is complete',
+    network: [2, 2],
+    play(play) {
+      const { master, standby, world, deciding } = play
+      HISTORIES.removal(play)
+      play.kill([master])
+      play.start([standby])
+      world.run(60_000, () => play.master === standby)
+      const to = deciding.another(null)
+      play.point(to)
+      play.stopAllBut(to)
+      standby.feed({ kind: 'granted', from: null, grants: [openCredential(deciding.view()!.credential)!] })
+      play.run(100)
+      play.start()
+      play.demand('the old master follows', () => play.deciding === to && isStandby(play, master))
+      const isRead = () => standby.state.log.transferMarks.some(({ from }) => from === master.node)
+      play.demand('RC3 the only log is read', isRead, 0)
+      const hasEnded = world.run(40_000, () => play.registry.recovery === null)
+      play.demand('RC3 a log that may be short ends no recovery', () => !hasEnded, 0)
+      to.operate({ act: 'end-recovery' })
+      play.demandVote('the master goes on')
+    },
+  },
   wayBack: {
     title: '[RG13, RG9] a replaced registry drops a bar that the other has lifted, and keeps one that no node has seen',
     network: [1, 3],

@@ -78,5 +78,6 @@ function recordedRecovery({ master, recovery, policy }: FoundedRegistry): Wait |
   if (recovery === null) return null
   const { syncSet, short = [], needsAll } = recovery.lastClean
   const away = [...syncSet, ...short].filter((node) => node !== master)
-  return { kind: 'recovery', on: away, away, arbiter: true, recovery: needsAll ? 'operator' : policy.recovery }
+  const ends = needsAll ? 'operator' : policy.recovery
+  return { kind: 'recovery', on: away, away, arbiter: true, recovery: ends, hasNoLog: syncSet.length === 0 }
 }

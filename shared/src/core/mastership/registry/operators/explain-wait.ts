@@ -96,9 +96,10 @@ function without(wait: Wait, who: string, cluster: string): readonly string[] {
 }
 
 function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
-  const { on, away, height, fallbackMs, isNeeded = false } = wait
+  const { on, away, height, fallbackMs, isNeeded = false, hasNoLog = false } = wait
   const block = height === undefined ? '' : `, with block ${height}`
-  const start = `Start ${away.join(', ')}${away.length === on.length ? ': an intact disk ends the recovery at once' : ''}.`
+  const isEnough = away.length === on.length && !hasNoLog
+  const start = `Start ${away.join(', ')}${isEnough ? ': an intact disk ends the recovery at once' : ''}.`
   const soon = [
     ...(away.length === 0 ? [] : [start]),
     ...(isNeeded ? [] : [`While the chain advances, the recovery ends by itself${block}.`]),

@@ -160,11 +160,14 @@ function recoveryOf(registry: Created, { grant, syncSet }: Best): Recovery | nul
   const mark = markFromRestore(own, grant) ?? markFromBasis(own, grant)
   if (mark === null) return withoutLogs
   // Any of these logs may have seemed short to the earlier registry, so none ends the recovery alone.
-  if (mark.syncSet.length + (mark.short?.length ?? 0) > 1) return { lastClean: { ...mark, needsAll: true } }
+  const logs = [...mark.syncSet, ...(mark.short ?? [])]
+  if (logs.length > 1) return { lastClean: { ...mark, needsAll: true } }
   // No other log could correct the only one. Views are not signed, so all that have the mark must call it complete.
   const seen = viewsOf(registry).flatMap((one) => (sameToken(one, grant) ? (one.lastClean ?? []) : []))
   const isComplete = (node: NodeId) => seen.length > 0 && seen.every((one) => one.syncSet.includes(node))
-  return { lastClean: { token: mark.token, syncSet: mark.syncSet.filter(isComplete) } }
+  if (mark.syncSet.some(isComplete)) return { lastClean: { token: mark.token, syncSet: logs } }
+  // It ends nothing, but may be the last copy of a vote.
+  return { lastClean: { token: mark.token, syncSet: [], short: logs } }
 }
 
 function sameMark(a: LastClean, b: LastClean): boolean {
