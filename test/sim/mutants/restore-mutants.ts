@@ -121,6 +121,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     off('mastership/registry/machine.ts', 'input.hasGrant'),
   ),
   defect(
+    'old-founder-claims-unheard',
+    'an empty registry grants epoch 2 to a founder of 0.5.0 whose statements were lost',
+    sceneSpec('unheardFounder'),
+    ['mastership/registry/grants/claim.ts', '!isFounding', 'true'],
+  ),
+  defect(
     'revoked-node-awaited',
     'a restore waits for a revoked node outside the sync set',
     move('nothing', 'empty', 'lostNode'),

@@ -92,6 +92,7 @@ export class Play {
       role.kind === 'leading' && `${role.required.syncSet}` === `${syncSet}` && lastGrant.generation === generation
     return (
       leads &&
+      role.reshaping === null &&
       isFull &&
       recovery === null &&
       orders.length === 0 &&
