@@ -24,7 +24,7 @@ export async function allowDataLoss(node: string, options: OperationOptions): Pr
 
 /** RC4. */
 export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one has an old disk, votes may conflict.`
+  const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one lacks a log or has an old disk, votes may conflict.`
   await connected(options, async ({ client }) => {
     const { state } = await founded(client, cluster)
     await withAllBlocks(client, state, options)
