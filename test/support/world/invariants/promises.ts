@@ -66,7 +66,8 @@ export class Promises {
     if (from === this.#scene.authorities.get(is.cluster) || isFrozen(is)) return
     if (input.kind === 'memberSeen' && was.status === 'unfounded' && input.hasGrant)
       this.#scene.breach('RG13 a cluster is founded once', `${is.master} has a grant, and gets epoch 1`)
-    if (input.kind === 'report' && step.rejected?.code !== 'PEER_UNEXPECTED') this.#rivals(is, this.#scene.hosts.get(input.node)!)
+    if (input.kind === 'report' && step.rejected?.code !== 'PEER_UNEXPECTED')
+      this.#rivals(is, this.#scene.hosts.get(input.node)!)
   }
 
   /** Whether this step has completed the highest generation so far. */
