@@ -21,9 +21,15 @@ const BALLOT_MS = 10_000_000
 
 export const MAJORITY = 2
 
+/** The founder has reported once, long ago. Without a report it does not get epoch 2 (RG8). */
 export function startNode(node: NodeId, seat: Seat, life: number): ArbiterState {
   const config = { self: registrationOf(node), ...NAMES, founder: NODES[0], policy: POLICY, nodes: NODES }
-  return startArbiter(config, seat, `${node}/${life}`, START)
+  const state = startArbiter(config, seat, `${node}/${life}`, START)
+  if (node !== config.founder) return state
+  const said = { report: 1, token: { generation: 0, epoch: 1 }, role: 'master', stalled: false, height: 0 }
+  const report = { ...said, durableIndex: 0, heardMasterMs: null, heardSyncSetMs: null } as never
+  const context = { now: START, wallClock: 0 as UnixMs, prove: () => 'proven' as Jws }
+  return arbiterStep(state, { kind: 'report', report }, context).state
 }
 
 export function run(nodes: ArbiterNodes, node: NodeId, input: ArbiterInput, now = START): ArbiterNodes {
