@@ -36,6 +36,7 @@ export interface Cast {
 export async function assemble(): Promise<Cast> {
   const [a, b, c] = await threeNodes(C1)
   const firstGrant = a.known.credential
+  await a.report()
   const d = await TestNode.make(C1, 'd')
   await d.open()
   const spentProof = await d.hello()
