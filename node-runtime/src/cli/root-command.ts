@@ -6,6 +6,7 @@ import { resolveInOwnProcess } from '../platform/program/resolver-process.ts'
 import { closeUnaskedDebugger } from '../platform/program/signals.ts'
 import { VERSION } from '../platform/program/version.ts'
 import { addExamples, HELP } from './help.ts'
+import { withKeysAsValues } from './key-operands.ts'
 import { watchOptions } from './unused-options.ts'
 
 export function rootCommand(addCommands: (program: Command) => void): Command {
@@ -30,7 +31,7 @@ export async function runCommandLine(
   watchOutput(words.includes('--json'))
   resolveInOwnProcess()
   const program = await build(words)
-  await program.parseAsync(words, { from: 'user' })
+  await program.parseAsync(withKeysAsValues(program, words), { from: 'user' })
 }
 
 function exitAsUsage(error: CommanderError): never {
