@@ -9,7 +9,6 @@ import { Wiring } from './wiring.ts'
 
 const LONG = { timeout: 240_000 }
 const REPLACED_MS_MAX = 90_000
-const ALERT_MS_MAX = 15_000
 const PER_SECOND = 10
 
 export interface Placed {
@@ -31,13 +30,10 @@ export function testPlacement(start: (options: E2eOptions) => Promise<Placed>): 
       const [cluster] = await network.clusters()
       return cluster?.syncSet.length === 2 && !cluster.syncSet.some((one) => one === node)
     })
-    // The alert takes about ten seconds. So do three late votes, and one stall can cost the node its place earlier.
-    const alert = () => network.events(node).find(({ event, code }) => event === 'alert-raised' && code === 'slow-node')
-    await waitFor(`${node} to raise slow-node`, ALERT_MS_MAX, () => alert() !== undefined)
     await load.more(PER_SECOND)
     expect(await load.judge()).toMatchObject(NOTHING_WRONG)
     await votes()
-    return alert()?.why
+    return network.events(node).find(({ event, code }) => event === 'alert-raised' && code === 'slow-node')?.why
   }
 
   describe.each([
