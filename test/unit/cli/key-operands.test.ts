@@ -34,7 +34,13 @@ test.each(KEYS)('every option takes %s as its value', async (one) => {
   expect(await given(...reseal, key('-a'))).toMatchObject([key('-a'), { add: [one] }])
 })
 
-test('the id of a join token that begins with -V is revoked, and no version is printed', async () => {
+test('`baton account move` takes such keys as its account and as the value of --to', async () => {
+  const [from, to] = [key('-a'), key('-b')]
+  const words = ['account', 'move', '--to', to, from]
+  expect(withKeysAsValues(await buildProgram(words), words)).toEqual(['account', 'move', `--to=${to}`, '--', from])
+})
+
+test('`baton node revoke` takes the id of a join token that begins with -V', async () => {
   const words = 'node revoke --join-token -V3kq0Zr8wXy1AbC --cluster c1 --reason leaked --owner-key k.pem'
   expect(await given(...words.split(' '))).toMatchObject([undefined, { joinToken: '-V3kq0Zr8wXy1AbC' }])
 })
