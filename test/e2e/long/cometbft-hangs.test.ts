@@ -42,9 +42,12 @@ interface Setup {
   readonly pauseMs?: number
   /** Runs when the plain validators do, and before the nodes start. */
   readonly prepared?: () => void
+  /** Whether to wait until the engines are ready. Default: true. */
+  readonly waits?: boolean
 }
 
-async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, policy = {}, prepared }: Setup) {
+async function start(setup: Setup) {
+  const { program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, policy = {}, prepared, waits = true } = setup
   network = await E2eNetwork.start({
     clusters: [2],
     preset: 'metro',
@@ -65,7 +68,7 @@ async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 5
       prepared?.()
     },
   })
-  await enginesReady(network)
+  if (waits) await enginesReady(network)
 }
 
 afterEach(async () => {
@@ -157,6 +160,23 @@ test(
     expect([counts('engine-started'), counts('engine-restarted')]).toEqual([started, [0, 0]])
   },
 )
+
+test('[SG15] a master signs the vote that it has refused before its daemon had heard a peer', LONG, async () => {
+  await start({
+    plain: ['v2'],
+    waits: false,
+    prepared() {
+      writeFileSync(inHome(NODES[1], 'broken'), '')
+      process.kill(chain.pidOf('v2'), 'SIGSTOP')
+    },
+  })
+  const { name } = await network.master('c1')
+  await expect.poll(() => network.logOf(name), SOON).toContain('failed signing vote')
+  process.kill(chain.pidOf('v2'), 'SIGCONT')
+  await chain.reaches('v2', 2)
+  expect([logged(name, 'engine-vote-late').length, counts('engine-restarted')]).toEqual([1, [0, 0]])
+  expect(await chain.evidence('v2', 2)).toEqual([])
+})
 
 test(
   '[SG4] a master whose daemon has never run, or ends within settleTime, gives way to the node that can vote',

@@ -260,7 +260,12 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   promote(): void {
     this.#votes.reset()
     this.#isMaster = true
-    if (this.#behind === null) void this.#stranded?.signLate(this.#height)
+    this.#signLate()
+  }
+
+  /** SG15: a node refuses every request until it is both master and in step. Either may come last. */
+  #signLate(): void {
+    if (this.#isMaster && this.#behind === null) void this.#stranded?.signLate(this.#height)
   }
 
   demote(): void {
@@ -492,6 +497,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     if (behind === this.#behind) return
     this.#behind = behind
     this.#ports.changed()
+    this.#signLate()
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * SG15: a vote that was signed for a daemon that is lost or cut off reaches nobody, and the cluster may sign no other vote in its place. A chain that
  * needs this validator then waits for good. So the next master gives that vote to its own daemon. It does the same with a vote that
- * it has refused as standby just before, because the old master may not have signed it, and CometBFT asks only once.
+ * it has refused just before, as standby or while its daemon was not in step: nobody may have signed it, and CometBFT asks only once.
  */
 import type { Log } from '@baton/shared/base/log'
 import { comparePlaces, type SignDecision } from '@baton/shared/core/mastership/signer/sign-rules'
@@ -22,7 +22,7 @@ const PURPOSES = {
   late: {
     allowed: ['sign', 'repeat'],
     event: 'engine-vote-late',
-    what: 'the vote that it asked for before the takeover',
+    what: 'the vote that it asked for before this node could sign',
   },
   stranded: {
     allowed: ['repeat'],
@@ -92,7 +92,7 @@ export class StrandedVotes {
     this.#asked = null
   }
 
-  /** For a new master: signs the daemon's last request if that is a vote and was refused, and hands the vote over. Never rejects. */
+  /** For a master that can sign from now on: signs the daemon's last request if that is a vote and was refused, and hands the vote over. Never rejects. */
   async signLate(decided: number): Promise<void> {
     const refused = () => {
       if (this.#asked === null) return null
