@@ -9,6 +9,10 @@ import { Wiring } from './wiring.ts'
 
 const LONG = { timeout: 240_000 }
 const REPLACED_MS_MAX = 90_000
+/** The manual says about 10 s. */
+const ALERT_MS_MAX = 30_000
+/** A standby that stalls once leaves the sync set too, but comes back sooner (EL8). */
+const STAYS_OUT_MS = 5_000
 const PER_SECOND = 10
 
 export interface Placed {
@@ -22,18 +26,26 @@ export function testPlacement(start: (options: E2eOptions) => Promise<Placed>): 
   let placed: Placed
   afterEach(() => placed?.network.stop())
 
-  /** Runs a load until the node has left a whole sync set, and returns the alert that the node has raised. */
+  /**
+   * Runs a load until the node has raised its alert and stays out of a whole sync set, and returns the alert. The two have no order: the standby counts
+   * the errors of a master by itself (PL1).
+   */
   async function untilReplaced(node: string): Promise<unknown> {
     const { network, votes } = placed
     const load = await SteadyLoad.start(network, { perSecond: PER_SECOND })
+    const { why } = await waitFor(`${node} to raise slow-node`, ALERT_MS_MAX, () =>
+      network.events(node).find(({ event, code }) => event === 'alert-raised' && code === 'slow-node'),
+    )
+    let inAt = performance.now()
     await waitFor(`${node} to lose its place`, REPLACED_MS_MAX, async () => {
       const [cluster] = await network.clusters()
-      return cluster?.syncSet.length === 2 && !cluster.syncSet.some((one) => one === node)
+      if (cluster === undefined || cluster.syncSet.some((one) => one === node)) inAt = performance.now()
+      return cluster?.syncSet.length === 2 && performance.now() - inAt >= STAYS_OUT_MS
     })
     await load.more(PER_SECOND)
     expect(await load.judge()).toMatchObject(NOTHING_WRONG)
     await votes()
-    return network.events(node).find(({ event, code }) => event === 'alert-raised' && code === 'slow-node')?.why
+    return why
   }
 
   describe.each([
