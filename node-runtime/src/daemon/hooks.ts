@@ -33,7 +33,7 @@ interface Signals {
   arriving: [peer: NodeId, lane: Lane]
   /** The machine has taken some steps, whose writes no file has yet. If a listener stops the node, they are discarded. */
   stepped: []
-  /** A commit with an fsync took `ms`, of which this thread was idle for `waitedMs`. */
+  /** A commit with an fsync took `ms`, of which this thread was idle or blocked by the disk for `waitedMs`. */
   committed: [ms: number, waitedMs: number]
   /** A client has got its receipt after this time, or has waited for it in vain. */
   clientWaited: [ms: number]

@@ -14,6 +14,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import type { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure, assert } from '@baton/shared/base/assert'
+import { diskWaitMs } from '../../platform/disk-wait.ts'
 import { withReserve } from '../../platform/files/reserve.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
@@ -132,12 +133,13 @@ export class GroupCommit {
 
   /** `commit` that leaves the thread free while the disk works. No other commit may begin before it has ended. */
   async commitInBackground(): Promise<void> {
-    const [started, idleBefore, begun] = [performance.now(), performance.nodeTiming.idleTime, this.#beginCommit()]
+    const waitedMs = () => performance.nodeTiming.idleTime + diskWaitMs()
+    const [started, waitedBefore, begun] = [performance.now(), waitedMs(), this.#beginCommit()]
     if (begun === null) return
     await begun.sync.inBackground().catch((error: unknown) => this.#fail(error, 'commit'))
     if (!this.#database.isOpen) return
     begun.end()
-    this.#options.onCommit?.(performance.now() - started, performance.nodeTiming.idleTime - idleBefore)
+    this.#options.onCommit?.(performance.now() - started, waitedMs() - waitedBefore)
   }
 
   /** A commit would end the current segment. So one is wanted, also if nothing waits for it. */

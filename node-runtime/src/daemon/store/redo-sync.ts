@@ -2,6 +2,7 @@
 import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LIMITS } from '@baton/shared/base/limits'
+import { waitForDisk } from '../../platform/disk-wait.ts'
 
 export class RedoSync {
   readonly #file: number
@@ -16,8 +17,7 @@ export class RedoSync {
   }
 
   blocking(): void {
-    fdatasyncSync(this.#file)
-    if (this.#injectMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, this.#injectMs)
+    waitForDisk(() => fdatasyncSync(this.#file), this.#injectMs)
   }
 
   /**
@@ -28,7 +28,7 @@ export class RedoSync {
     const failures: unknown[] = []
     const joining = setTimeout(() => {
       try {
-        fdatasyncSync(this.#file)
+        waitForDisk(() => fdatasyncSync(this.#file))
       } catch (error) {
         failures.push(error)
       }

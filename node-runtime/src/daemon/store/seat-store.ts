@@ -11,6 +11,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
 import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { readSeat, writeSeat } from '@baton/shared/wire/arbiter/messages'
+import { waitForDisk } from '../../platform/disk-wait.ts'
 import { withReserve } from '../../platform/files/reserve.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { filesInPlace } from './files-in-place.ts'
@@ -78,13 +79,12 @@ function storeOver(
     if (failed !== null) throw failed
     const started = performance.now()
     try {
-      withReserve(folder, work)
+      waitForDisk(() => withReserve(folder, work), injectFsyncMs)
       checkFiles()
     } catch (error) {
       failed = storageError(error, folder, 'commit')
       throw failed
     }
-    if (injectFsyncMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, injectFsyncMs)
     onCommit(performance.now() - started)
   }
   return {
