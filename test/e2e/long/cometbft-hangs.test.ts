@@ -163,16 +163,20 @@ test(
 
 test('[SG15] a master signs the vote that it has refused before its daemon had heard a peer', LONG, async () => {
   await start({
-    plain: ['v2'],
+    plain: ['v2', 'v3'],
     waits: false,
     prepared() {
       writeFileSync(inHome(NODES[1], 'broken'), '')
-      process.kill(chain.pidOf('v2'), 'SIGSTOP')
+      for (const name of ['v2', 'v3']) process.kill(chain.pidOf(name), 'SIGSTOP')
     },
   })
   const { name } = await network.master('c1')
   await expect.poll(() => network.logOf(name), SOON).toContain('failed signing vote')
   process.kill(chain.pidOf('v2'), 'SIGCONT')
+  await expect.poll(() => logged(name, 'engine-vote-late'), SOON).not.toEqual([])
+  // The chain now waits only for v3. That takes longer than a round, and is no reason for a restart.
+  await sleep(7_000)
+  process.kill(chain.pidOf('v3'), 'SIGCONT')
   await chain.reaches('v2', 2)
   expect([logged(name, 'engine-vote-late').length, counts('engine-restarted')]).toEqual([1, [0, 0]])
   expect(await chain.evidence('v2', 2)).toEqual([])

@@ -35,6 +35,7 @@ function strandedVotes(more: Partial<StrandedPorts> = {}) {
     shown: () => [],
     listenAddress: () => null,
     onHanded() {},
+    onSignedLate() {},
     log: { warn: expect.unreachable } as unknown as Log,
     ...more,
   })

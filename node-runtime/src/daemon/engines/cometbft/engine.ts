@@ -56,6 +56,8 @@ export interface CometbftPorts
    * Called for each decided block that this node has signed a vote for. `counted`: the block's commit has that vote.
    */
   readonly voted: (counted: boolean) => void
+  /** Called when the last request, which was refused, has been signed after all. */
+  readonly signedLate: () => void
   /** Called when a block has evidence that a validator has signed twice. */
   readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
   /** The engines of the other nodes of the cluster, if this one can be compared with them now. */
@@ -214,6 +216,10 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       shown: this.#ports.strandedElsewhere,
       listenAddress: () => (remote === null ? homeAt(this.#ports.config.home).p2p.laddr : null),
       onHanded: () => this.#standstill.helped(),
+      onSignedLate: ({ round }) => {
+        this.#standstill.asked(round)
+        this.#ports.signedLate()
+      },
       log,
     })
     this.#stranded = stranded
@@ -263,7 +269,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#signLate()
   }
 
-  /** SG15: a node refuses every request until it is both master and in step. Either may come last. */
+  /** SG15: a node begins to sign when it is master and its daemon is in step. Either may come last. */
   #signLate(): void {
     if (this.#isMaster && this.#behind === null) void this.#stranded?.signLate(this.#height)
   }

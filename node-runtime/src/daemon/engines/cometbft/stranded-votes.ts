@@ -53,6 +53,8 @@ export interface StrandedPorts {
   readonly listenAddress: () => string | null
   /** Called once for each height at which the daemon has taken stranded votes, and for each round that was given up. */
   readonly onHanded: () => void
+  /** Called when the daemon has taken the vote of its last request, which is thus no longer refused. */
+  readonly onSignedLate: (request: SignRequest) => void
   readonly log: Log
 }
 
@@ -63,8 +65,8 @@ export class StrandedVotes {
   #lacksVote = false
   readonly #triedAt = { late: -Infinity, stranded: -Infinity, nil: -Infinity }
   #handedHeight = 0
-  /** The daemon's last request that was no ping, and its answer. */
-  #asked: { readonly bytes: Uint8Array; readonly answer: Uint8Array } | null = null
+  /** The daemon's last request that was no ping, and its answer. `isGiven`: the daemon has got that vote later. */
+  #asked: { readonly bytes: Uint8Array; readonly answer: Uint8Array; isGiven?: true } | null = null
   /** The cluster takes one request at a time. */
   #queue: Promise<unknown> = Promise.resolve()
 
@@ -94,13 +96,18 @@ export class StrandedVotes {
 
   /** For a master that can sign from now on: signs the daemon's last request if that is a vote and was refused, and hands the vote over. Never rejects. */
   async signLate(decided: number): Promise<void> {
+    let chosen: Uint8Array | undefined
     const refused = () => {
-      if (this.#asked === null) return null
+      if (this.#asked === null || this.#asked.isGiven) return null
       const { bytes, answer } = this.#asked
+      chosen = bytes
       const { step, height } = requestIn(bytes)
       return step !== 'proposal' && height >= decided && voteIn(answer, bytes) === null ? bytes : null
     }
-    await this.#give('late', decided + 1, [refused])
+    const isGiven = await this.#give('late', decided + 1, [refused])
+    if (!isGiven || this.#asked === null || this.#asked.bytes !== chosen) return
+    this.#asked.isGiven = true
+    this.#ports.onSignedLate(requestIn(this.#asked.bytes))
   }
 
   /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
@@ -195,7 +202,7 @@ export class StrandedVotes {
       log.info({ event, height }, `at height ${height}, the engine has got ${what}`)
       return true
     } catch (error) {
-      const sentence = `at height ${height}, the engine has not got ${what} (${(error as Error).message}): the chain may wait until the engine of the earlier master has peers again`
+      const sentence = `at height ${height}, the engine has not got ${what} (${(error as Error).message}): a chain that needs this validator may wait until the engine has started again, or that of an earlier master has peers again`
       log.warn({ event: 'engine-votes-refused', height }, sentence)
       return false
     }
