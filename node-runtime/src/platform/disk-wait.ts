@@ -1,6 +1,10 @@
 /** SP4: how long this thread has been blocked by the disk. It is neither idle then, nor at work, nor waiting for a processor. */
 
+/** A disk that blocks the thread for this part of the time holds the node up, however few of its commits are slow. */
+const STALLING_PART = 1 / 4
+
 let blockedMs = 0
+let lately = { since: 0, sumMs: 0, longestMs: 0 }
 
 /**
  * Runs `work`, which blocks until the disk has synced. Calls must not nest.
@@ -12,11 +16,21 @@ export function waitForDisk(work: () => void, injectMs = 0): void {
     work()
     if (injectMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, injectMs)
   } finally {
-    blockedMs += performance.now() - started
+    const ms = performance.now() - started
+    blockedMs += ms
+    lately.sumMs += ms
+    lately.longestMs = Math.max(lately.longestMs, ms)
   }
 }
 
 /** Since the start of this thread. */
 export function diskWaitMs(): number {
   return blockedMs
+}
+
+/** The longest wait since the last call; null unless the waits have held the node up. */
+export function takeDiskStallMs(now: number): number | null {
+  const { since, sumMs, longestMs } = lately
+  lately = { since: now, sumMs: 0, longestMs: 0 }
+  return sumMs > STALLING_PART * (now - since) ? longestMs : null
 }

@@ -4,7 +4,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { VOTES_SEEN_SINCE } from '@baton/shared/formats/peer-messages'
-import { diskWaitMs } from '../../platform/disk-wait.ts'
+import { diskWaitMs, takeDiskStallMs } from '../../platform/disk-wait.ts'
 import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
 import { PINGS } from '../../platform/round-trip.ts'
 import type { Engine } from '../engines/engine.ts'
@@ -33,9 +33,10 @@ export function measureSpeed(
       const ms = links.roundTripMs(peer, PINGS)
       return ms === null ? [] : [[peer, ms] as const]
     })
+    const [commitMs, stallMs] = [commits.diskMs(node.clock.now()), takeDiskStallMs(node.clock.now())]
     node.enqueue({
       kind: 'measured',
-      diskMs: commits.diskMs(node.clock.now()),
+      diskMs: stallMs === null ? commitMs : Math.max(commitMs ?? 0, stallMs),
       processorMs: processor.takeMs(),
       lateMs: node.lateness.ms(node.clock.now()),
       roundTripsMs: new Map(roundTrips),

@@ -1,13 +1,15 @@
 /** A thread that the disk blocks is not idle. That must neither hide the slow disk, nor pass for a lack of processor time. */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import { LIMITS } from '@baton/shared/base/limits'
 import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
+import type { Measured } from '@baton/shared/core/node/io'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { measureSpeed } from '../../../../node-runtime/src/daemon/mastership/measure-speed.ts'
 import { openSeatStore } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { diskWaitMs } from '../../../../node-runtime/src/platform/disk-wait.ts'
-import { PROBE_MS, ProcessorWait } from '../../../../node-runtime/src/platform/processor-wait.ts'
+import { PROBE_MS } from '../../../../node-runtime/src/platform/processor-wait.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
@@ -54,25 +56,40 @@ test('[SP4] a commit has waited for the disk while the thread joined its sync', 
   expect(await waitedMsOf(() => {})).toBeGreaterThan(SLOW_MS - 1)
 })
 
-test('[SP4] a timer that the disk has made late is no wait for a processor', () => {
-  const probe = vi.spyOn(ProcessorWait.prototype, 'probe')
-  onTestFinished(() => probe.mockRestore())
+/** The figures after a write of the arbiter has blocked a node, which then had its timers on time for `idleMs`. */
+function measuredAfterStall(idleMs: number): Measured {
   const jobs = new Map<number, () => void>()
+  const enqueue = vi.fn<(input: Measured) => void>()
   let now = 0
   const node = {
+    config: { node: 'c1-n1' },
     clock: { now: () => now },
     job: ({ everyMs }: { everyMs: number }, work: () => void) => jobs.set(everyMs, work),
+    state: () => ({ election: { view: null, peers: new Map() }, guard: { role: { kind: 'following' } } }),
     on() {},
-    lateness: { probe() {} },
+    links: () => ({ open: () => [] }),
+    lateness: { probe() {}, ms: () => 0 },
     alerts: { watchAll() {} },
+    enqueue,
   }
   measureSpeed(node as never, { isSignerSlow: () => false, reports: () => [] }, () => false)
-  const seat = slowSeat()
-  jobs.get(PROBE_MS)!()
+  const [probe, measure, seat] = [jobs.get(PROBE_MS)!, jobs.get(LIMITS.measureEveryMs)!, slowSeat()]
+  probe()
+  measure()
   const before = diskWaitMs()
   seat.keep(NO_SEAT)
-  now += PROBE_MS + diskWaitMs() - before
-  jobs.get(PROBE_MS)!()
-  expect(now).toBeGreaterThan(SLOW_MS)
-  expect((probe.mock.contexts[0] as ProcessorWait).takeMs()).toBeCloseTo(0)
+  now += diskWaitMs() - before
+  for (const end = now + idleMs; now < end; probe()) now += PROBE_MS
+  measure()
+  return enqueue.mock.lastCall![0]
+}
+
+test('[SP4] a stall of the disk is the figure of the disk, and no wait for a processor', () => {
+  const { diskMs, processorMs } = measuredAfterStall(SLOW_MS)
+  expect(diskMs).toBeGreaterThan(SLOW_MS - 1)
+  expect(processorMs).toBeCloseTo(0)
+})
+
+test('[SP4] a stall that takes a small part of the time is no figure of the disk', () => {
+  expect(measuredAfterStall(100 * SLOW_MS).diskMs).toBeNull()
 })
