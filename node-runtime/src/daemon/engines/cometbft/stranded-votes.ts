@@ -53,7 +53,7 @@ export interface StrandedPorts {
   readonly listenAddress: () => string | null
   /** Called once for each height at which the daemon has taken stranded votes, and for each round that was given up. */
   readonly onHanded: () => void
-  /** Called when the daemon has taken the vote of its last request, which is thus no longer refused. */
+  /** Called when the daemon has received the vote of its last request, which is thus no longer refused. */
   readonly onSignedLate: (request: SignRequest) => void
   readonly log: Log
 }
@@ -106,8 +106,11 @@ export class StrandedVotes {
     }
     const isGiven = await this.#give('late', decided + 1, [refused])
     if (!isGiven || this.#asked === null || this.#asked.bytes !== chosen) return
+    const request = requestIn(this.#asked.bytes)
+    // The daemon may have dropped the vote. `look` would see that, but not at the first block of a chain that begins above 1: there a restart must help.
+    if (request.height > decided + 1) return
     this.#asked.isGiven = true
-    this.#ports.onSignedLate(requestIn(this.#asked.bytes))
+    this.#ports.onSignedLate(request)
   }
 
   /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
