@@ -1,4 +1,4 @@
-/** SP4: how long this thread has been blocked by the disk. It is neither idle then, nor at work, nor waiting for a processor. */
+/** SP4: how long this thread has been blocked by the disk. It is neither idle then, nor at work. */
 
 /** A disk that blocks the thread for this part of the time holds the node up, however few of its commits are slow. */
 const STALLING_PART = 1 / 4

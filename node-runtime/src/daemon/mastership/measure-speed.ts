@@ -4,7 +4,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { VOTES_SEEN_SINCE } from '@baton/shared/formats/peer-messages'
-import { diskWaitMs, takeDiskStallMs } from '../../platform/disk-wait.ts'
+import { takeDiskStallMs } from '../../platform/disk-wait.ts'
 import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
 import { PINGS } from '../../platform/round-trip.ts'
 import type { Engine } from '../engines/engine.ts'
@@ -22,8 +22,8 @@ export function measureSpeed(
   const unserved = probeApis(node)
   node.on('committed', (ms, waitedMs) => commits.add({ at: node.clock.now(), ms, waitedMs }))
   node.job({ everyMs: PROBE_MS }, () => {
-    // A timer that the disk has made late says nothing of the processor.
-    processor.probe(node.clock.now() - diskWaitMs())
+    // Stalls of the disk count here too, so that they are found while no other node has a figure for its disk. Otherwise the disk is named first.
+    processor.probe(node.clock.now())
     node.lateness.probe(node.clock.now())
   })
   node.job({ everyMs: LIMITS.measureEveryMs }, () => {
