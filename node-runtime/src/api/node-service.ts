@@ -234,6 +234,8 @@ export interface NodeStatus {
   readonly laterCopies?: readonly Copy[]
   /** The alerts that background work will raise unless it succeeds soon. Missing before 0.6.0. */
   readonly pendingAlerts?: readonly string[]
+  /** ID14: what is still open before going live. Missing on a node that only its own host reaches. */
+  readonly gaps?: readonly { readonly code: string; readonly why: string; readonly fix: string }[] | undefined
   /** Background work that cannot go on (HI1). */
   readonly stuck?: readonly { readonly work: string; readonly forMs: number; readonly why: string }[]
   readonly resultHash: Hash | null

@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Allowance } from '@baton/shared/base/allowance'
+import type { BatonError } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { withoutYield } from '@baton/shared/base/long-work'
@@ -11,7 +12,7 @@ import { DEFAULT_LIMITS, type MemoryLimits } from '../platform/memory-budget.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
 import type { Address } from '../platform/sockets/address.ts'
 import { ConnectionPlaces } from '../platform/sockets/connection-places.ts'
-import { type Access, refuseAccess } from './access/access.ts'
+import { type Access, judgeRequest, whyRefused } from './access/access.ts'
 import { AdmittedConnections } from './access/admitted.ts'
 import { followAuthorities } from './access/client-certificate.ts'
 import { createTlsServer } from './access/tls-server.ts'
@@ -83,7 +84,15 @@ export async function serveApi(
   const stop = new AbortController()
   const { signal: stopping } = stop
   setMaxListeners(0, stopping)
-  const refusal = (request: IncomingMessage) => (access === undefined ? null : refuseAccess(access, request, refused))
+  /** RG11. */
+  const reported = ({ socket }: IncomingMessage, error: BatonError | null) => {
+    if (error === null) return null
+    const { code, message: why } = error
+    refused({ event: 'request-refused', kind: code, source: socket.remoteAddress ?? 'unknown', code, why })
+    return error
+  }
+  const refusal = (request: IncomingMessage) =>
+    access === undefined ? null : reported(request, whyRefused(access, request))
   const ports = {
     mainThread: limitCalls(mainThread, memory.calls, reached),
     chain,
@@ -112,8 +121,16 @@ export async function serveApi(
     places.serves(request, response)
     response.once('finish', closeIfStopping)
     answers.set(request.socket, response)
-    const forbidden = refusal(request)
-    if (forbidden !== null) {
+    const judged = access === undefined ? null : judgeRequest(access, request)
+    if (!(judged instanceof Promise)) return void answer(request, response, judged)
+    judged.then(
+      // A client that has left has had its last event, which a handler would wait for.
+      (forbidden) => request.socket.destroyed || answer(request, response, forbidden),
+      (error: unknown) => send(response, answerError(error, 'a request', report)),
+    )
+  }
+  const answer = (request: IncomingMessage, response: ServerResponse, forbidden: BatonError | null): void => {
+    if (reported(request, forbidden) !== null) {
       send(response, answerError(forbidden, 'a request', report))
       return
     }

@@ -42,8 +42,8 @@ export function wholeNumberFromZero(text: string): number {
 /** Options of every command that an operator sends to the arbiter of a cluster (ID7). */
 export function asOperator(command: Command) {
   return command
-    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
-    .option('--token <file>', 'file with the operator token (default: $BATON_OPERATOR_TOKEN_FILE)')
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL, or the context)')
+    .option('--token <file>', 'file with the operator token (default: $BATON_OPERATOR_TOKEN_FILE, or the context)')
     .option('--json', 'print JSON')
 }
 
@@ -57,10 +57,10 @@ export function withSources(command: Command) {
       'API address of a node; repeat it for more (default: $BATON_URL, or what the control plane knows)',
       collect,
     )
-    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL, or the context)')
     .option(
       '--token <file>',
-      'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE)',
+      'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE, or the context)',
       collect,
     )
 }

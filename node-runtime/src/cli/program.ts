@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import * as chain from './chain/commands.ts'
 import * as create from './create/commands.ts'
+import { BY_CONTEXT } from './implied-by-context.ts'
 import * as inspect from './inspect/commands.ts'
 import * as members from './members/commands.ts'
 import * as operate from './operate/commands.ts'
@@ -16,7 +17,7 @@ const GROUPS = [create, members, run, inspect, operate, owner, chain]
 export async function buildProgram(argv: readonly string[]): Promise<Command> {
   const program = rootCommand((root) => {
     for (const { HEADING, addCommands } of GROUPS) addCommands(root.commandsGroup(HEADING))
-  })
+  }, BY_CONTEXT)
   await addDemoCases(program, argv[0] ?? '')
   return program
 }

@@ -1,15 +1,16 @@
 /** What the programs of `main.ts` share: the options and the help of `baton` itself, and the setup of the process. */
 import { Command, type CommanderError } from 'commander'
-import { watchOutput } from '../platform/program/command-io.ts'
+import { fail, watchOutput } from '../platform/program/command-io.ts'
 import { EXIT_USAGE } from '../platform/program/exit-status.ts'
 import { resolveInOwnProcess } from '../platform/program/resolver-process.ts'
 import { closeUnaskedDebugger } from '../platform/program/signals.ts'
 import { VERSION } from '../platform/program/version.ts'
 import { addExamples, HELP } from './help.ts'
+import { CONFIG_HERE, type Implied, implyOptions } from './implied-options.ts'
 import { withKeysAsValues } from './key-operands.ts'
 import { watchOptions } from './unused-options.ts'
 
-export function rootCommand(addCommands: (program: Command) => void): Command {
+export function rootCommand(addCommands: (program: Command) => void, implied: readonly Implied[] = []): Command {
   const program = new Command('baton')
     .description('High availability for permissioned blockchains: keeps the cluster of each member online.')
     .version(VERSION, '-V, --version')
@@ -17,6 +18,7 @@ export function rootCommand(addCommands: (program: Command) => void): Command {
     .configureHelp(HELP)
     .exitOverride(exitAsUsage)
   addCommands(program)
+  implyOptions(program, [CONFIG_HERE, ...implied])
   addExamples(program)
   watchOptions(program)
   return program
@@ -31,7 +33,10 @@ export async function runCommandLine(
   watchOutput(words.includes('--json'))
   resolveInOwnProcess()
   const program = await build(words)
-  await program.parseAsync(withKeysAsValues(program, words), { from: 'user' })
+  // An action reports its own errors, but the search for an implied option can fail before it.
+  await program
+    .parseAsync(withKeysAsValues(program, words), { from: 'user' })
+    .catch((error) => fail(error, words.includes('--json')))
 }
 
 function exitAsUsage(error: CommanderError): never {

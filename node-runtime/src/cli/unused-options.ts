@@ -27,7 +27,10 @@ export const RELATIONS: Readonly<Record<string, readonly Relation[]>> = {
     { option: '--key', beside: '--join-token', isRefused: true },
     { option: '--certificate', beside: '--join-token', isRefused: true },
   ],
-  'owner rotate-key': [{ option: '--minter-until', without: '--minter-out' }],
+  'owner rotate-key': [
+    { option: '--minter-until', beside: '--authority-url' },
+    { option: '--url', without: '--authority-url' },
+  ],
   'cometbft init': [{ option: '--trust-network', without: '--daemons' }],
 }
 

@@ -1,23 +1,39 @@
-/** What the commands show to the API of a node, and how they check its certificate: files that environment variables name. */
+/** What the commands show to the API of a node, and how they check its certificate: the context, and files that environment variables name. */
+
+import type { TLSSocket } from 'node:tls'
 import { BatonError } from '@baton/shared/base/errors'
 import { reasonOf } from '../platform/files/file-error.ts'
+import type { ServerTrust } from '../platform/http/http-exchange.ts'
 import { readText } from '../platform/text/read-text.ts'
+import type { ApiCredentials } from './api-token.ts'
 import type { BatonClientOptions } from './baton-client.ts'
+import { commandContext } from './command-context.ts'
+import { provenCluster } from './node-identity.ts'
 
-/** @throws BatonError CONFIG_UNREADABLE */
+/** @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
 export function apiCredentials(
   environment: NodeJS.ProcessEnv = process.env,
-): Pick<BatonClientOptions, 'token' | 'tls'> {
+): Pick<BatonClientOptions, 'token' | 'tls' | 'clusters'> {
+  const { ca, access: clusters, urls } = commandContext(environment)
   const read = <Key extends string>(key: Key, variable: string): { readonly [One in Key]?: string } => {
     const file = environment[variable] ?? ''
     return file === '' ? {} : ({ [key]: textOf(file, variable) } as { readonly [One in Key]: string })
   }
   const tls = {
+    ...(ca !== undefined && { ca }),
     ...read('ca', 'BATON_API_CA'),
     ...read('certificate', 'BATON_API_CERTIFICATE'),
     ...read('key', 'BATON_API_KEY'),
   }
-  return { ...read('token', 'BATON_API_TOKEN_FILE'), ...(Object.keys(tls).length === 0 ? {} : { tls }) }
+  const hasTls = Object.keys(tls).length > 0 || urls[0]?.startsWith('https:')
+  return { ...read('token', 'BATON_API_TOKEN_FILE'), ...(hasTls && { tls }), ...(clusters.length > 0 && { clusters }) }
+}
+
+/** Whom to trust at the address of an arbiter. It may be a node (MJ1), but no node may answer for the control plane of the context. */
+export function arbiterTrust(url: string, { tls, clusters = [] }: ApiCredentials): ServerTrust {
+  const isControlPlane = url === commandContext().authorityUrl
+  const isKnown = async (socket: TLSSocket) => (await provenCluster(socket, clusters)) !== null
+  return { ca: tls?.ca, isKnown: isControlPlane || clusters.length === 0 ? undefined : isKnown }
 }
 
 function textOf(file: string, variable: string): string {

@@ -7,14 +7,13 @@ import type { Explanation } from '@baton/shared/core/mastership/registry/operato
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import * as z from 'zod'
 import { AuthorityHttp, type Question } from '../platform/http/authority-http.ts'
+import type { ServerTrust } from '../platform/http/http-exchange.ts'
 
-export interface AuthorityClientOptions {
+export interface AuthorityClientOptions extends ServerTrust {
   /** `http://` or `https://`. */
   readonly url: string
   readonly network: NetworkId
-  readonly token?: string
-  /** PEM: an authority to trust besides those that Node knows, for nodes that answer operators. */
-  readonly ca?: string
+  readonly token: string
 }
 
 export interface OperationRequest {

@@ -20,7 +20,7 @@ import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './chain-facts.ts'
 import { Choice, type Route } from './choice.ts'
-import type { ClientTls } from './connections.ts'
+import type { ClientTls, ClusterAccess } from './connections.ts'
 import { Discovery } from './discovery.ts'
 import { Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
 import type { EmittedEvent } from './events.ts'
@@ -56,6 +56,8 @@ export interface BatonClientOptions {
   readonly token?: string
   /** For nodes with TLS. With it, addresses without a scheme are https://. */
   readonly tls?: ClientTls
+  /** From `loadContext` or `readContext`: the nodes of each cluster, how they are recognized, and their token. */
+  readonly clusters?: readonly ClusterAccess[]
   /** Default `first`. */
   readonly route?: Route
   /** Used to verify masters: a node can then hide a master, but not invent one (NW1). */
@@ -114,6 +116,7 @@ export class BatonClient {
   readonly #attemptMs: number
   readonly #retryForMs: number
   readonly #genesis: Genesis | null
+  #hasAnswered = false
   #facts: { readonly value: Promise<ChainFacts>; readonly at: number } | null = null
 
   /** @throws BatonError BAD_REQUEST for an invalid option or address, or without any address */
@@ -573,7 +576,11 @@ export class BatonClient {
       const endpoint = knowing?.takeBetter() ?? able(this.#choice.next())
       try {
         if (endpoint === null) throw nobodyKnown()
-        return await hedged(endpoint, this.#choice.count > 1 ? hedging : { ...hedging, another: null })
+        const answer = await hedged(endpoint, this.#choice.count > 1 ? hedging : { ...hedging, another: null })
+        // A command that makes one call needs no further connections.
+        if (this.#hasAnswered) this.#choice.prepareFailover(endpoint)
+        this.#hasAnswered = true
+        return answer
       } catch (error) {
         signal?.throwIfAborted()
         if (!mayRetry) throw asked > 1 && error instanceof BatonError ? withDetails(error, { attempts: asked }) : error

@@ -7,6 +7,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import * as z from 'zod'
 import type { Search } from '../api/node-service.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from '../setup/application-module.ts'
+import { clusterAccess } from '../setup/config/context.ts'
 import { count, positive, publicKey, recordKey, reference, text, transactionId } from './action-fields.ts'
 import type { CallOptions } from './call-time.ts'
 import { checkedFields } from './own-fields.ts'
@@ -61,6 +62,7 @@ export const CLIENT_OPTIONS = z.strictObject({
   urls: z.array(address),
   token: orNull(z.string().regex(/^[\x20-\x7e]*$/, 'must be printable ASCII, without a line break')),
   tls: z.strictObject({ ca: orNull(pem), certificate: orNull(pem), key: orNull(pem) }).optional(),
+  clusters: z.array(z.looseObject(clusterAccess.shape)).optional(),
   route: z.enum(['first', 'turn', 'masters']).optional(),
   genesis: genesis.nullish(),
   notices,

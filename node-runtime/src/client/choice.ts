@@ -9,6 +9,8 @@ import type { KnownNetwork } from './known-network.ts'
  */
 export type Route = 'first' | 'turn' | 'masters'
 
+const READY_NODES = 2
+
 export class Choice {
   readonly #route: Route
   readonly #known: KnownNetwork
@@ -57,6 +59,16 @@ export class Choice {
   /** Null when no node is known. */
   next(): Endpoint | null {
     return this.notAvoided() ?? this.#nextInOrder()
+  }
+
+  /** Keeps connections to the nodes that would take the place of this one. The nodes of a cluster follow each other, so its standby is among them. */
+  prepareFailover({ url }: Endpoint): void {
+    const { urls } = this.#known
+    const at = urls.indexOf(url)
+    for (let step = 1; step <= READY_NODES && step < urls.length; step++) {
+      const next = urls[(at + step) % urls.length]!
+      if (this.#known.isGiven(next)) this.#at(next).keepReady()
+    }
   }
 
   /** Null when every node is avoided. */

@@ -9,6 +9,25 @@ export interface ClientTls {
   readonly key?: string
 }
 
+/** The nodes of one cluster, as a context has them. */
+export interface ClusterAccess {
+  readonly cluster: string
+  readonly urls: readonly string[]
+  /** ID12: a node is trusted if one of these keys has certified it. `until` is the end of a replaced key, in ms since 1970. */
+  readonly ownerKeys: readonly { readonly key: string; readonly until?: number | undefined }[]
+  /** For the API of these nodes. */
+  readonly apiToken?: string | undefined
+  /** SHA-256 of a TLS certificate that is trusted as it is. */
+  readonly fingerprint?: string | undefined
+}
+
+/** Which nodes may answer at an address without a certificate authority. */
+export interface NodeTrust {
+  readonly clusters: readonly ClusterAccess[]
+  /** No cluster lists the address. It gets the token of the cluster whose node proves to answer there. */
+  readonly isTokenByProof?: boolean
+}
+
 export const CONNECT_MS = 2_000
 
 export interface Transport {
@@ -20,7 +39,12 @@ export interface Transport {
   /** @param options `count`: the most connections, or 0 for any number */
   connect(
     origin: string,
-    options: { readonly count: number; readonly tls: ClientTls; readonly mayUseProxy?: boolean },
+    options: {
+      readonly count: number
+      readonly tls: ClientTls
+      readonly mayUseProxy?: boolean
+      readonly nodes?: NodeTrust | undefined
+    },
   ): Connections
 }
 

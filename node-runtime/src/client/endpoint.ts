@@ -7,7 +7,7 @@ import { codedErrorIn, describeAnswer } from '../platform/http/coded-answer.ts'
 import { wholeAnswer } from '../platform/http/whole-answer.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
-import { type ClientTls, CONNECT_MS, type Connections } from './connections.ts'
+import { type ClientTls, CONNECT_MS, type Connections, type NodeTrust } from './connections.ts'
 import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
@@ -61,6 +61,8 @@ export interface SaidOfItself {
 const NO_CONNECTION = new Set<unknown>(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT'])
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
+/** Less than the time after which the pool closes an idle connection. */
+const READY_MS = 20_000
 const SILENT_STREAM =
   'check that the node runs. If it answers other requests, a proxy collects the stream: set `proxy_buffering off` in each nginx'
 /** Their answers have blocks, receipts or entries of the state. */
@@ -74,7 +76,9 @@ export class Endpoint {
   /** A connection beside the pool, whose connections may all be waiting. */
   readonly #prober: Connections | null
   readonly #shared: SharedAddress | null
-  readonly #tls: ClientTls
+  readonly #trust: { readonly tls: ClientTls; readonly nodes: NodeTrust | undefined }
+  /** When the pool last sent a request. */
+  #usedAt = Number.NEGATIVE_INFINITY
   /** Each serves one stream or probe. Null after `close`. */
   #singles: Set<Connections> | null = new Set()
   /** Requests that wait for a connection, oldest first. */
@@ -100,14 +104,14 @@ export class Endpoint {
     const secret = token?.for(url)
     this.#headers =
       secret === undefined ? transport.headers : { ...transport.headers, authorization: `Bearer ${secret}` }
-    this.#tls = tls
+    this.#trust = { tls, nodes: token?.trustAt(url) }
     this.#shared = mayBeShared === true ? new SharedAddress(() => void this.#probeAnew()) : null
     this.#pool = transport.connect(origin, {
       count: connections && connections + REPEATS_MAX,
-      tls,
+      ...this.#trust,
       mayUseProxy: isControlPlane,
     })
-    this.#prober = isControlPlane ? null : transport.connect(origin, { count: 1, tls })
+    this.#prober = isControlPlane ? null : transport.connect(origin, { count: 1, ...this.#trust })
     // For the pool, 0 means no limit.
     this.#freeConnections = connections || Number.POSITIVE_INFINITY
   }
@@ -177,8 +181,15 @@ export class Endpoint {
     throw this.#unreachable('the connection closed')
   }
 
+  /** Keeps a connection open to a node that gets no calls now, so that a failover does not wait for the handshakes of TLS. */
+  keepReady(): void {
+    if (!this.#origin.startsWith('https:') || performance.now() - this.#usedAt < READY_MS) return
+    this.#usedAt = performance.now()
+    this.#exchange(this.#pool, { method: 'GET', path: PROBE_PATH }).catch(() => undefined)
+  }
+
   #single(): Connections {
-    const connection = transport.connect(this.#origin, { count: 1, tls: this.#tls })
+    const connection = transport.connect(this.#origin, { count: 1, ...this.#trust })
     if (this.#singles === null) void connection.close()
     else this.#singles.add(connection)
     return connection
@@ -225,6 +236,7 @@ export class Endpoint {
 
   async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
     const sentAt = performance.now()
+    this.#usedAt = sentAt
     const { status, headers, text } = await this.#exchange(this.#pool, request, withinMs)
     const isSuccess = status === 200 || request.alsoGood?.includes(status) === true
     this.silence.answered(performance.now() - sentAt, isSuccess)

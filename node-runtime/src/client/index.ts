@@ -2,8 +2,7 @@
  * `@baton/node/client`: a client of a Baton network for programs.
  *
  * ```ts
- * const genesis = readGenesis(await readFile('genesis.json', 'utf8'))
- * const client = new BatonClient({ urls: ['c1-n1.example.org:7101'], route: 'masters', genesis })
+ * const client = new BatonClient(await loadContext('app.context.json'))
  * const pair = await loadKey('client.json')
  * const { height, receipt } = await client.execute(pair, [{ kind: 'put', key: 'a', value: 'b' }, { kind: 'put', key: 'c', value: 'd' }])
  * ```
@@ -40,12 +39,13 @@ export type { BlockPage, BlockRange, ShownBlock } from './block-range.ts'
 export type { CallOptions } from './call-time.ts'
 export type { SignOptions } from './chain-facts.ts'
 export type { Route } from './choice.ts'
-export type { ClientTls } from './connections.ts'
+export type { ClientTls, ClusterAccess } from './connections.ts'
+export { type ContextOptions, readContext } from './context-options.ts'
 // `@baton/node/did` is the same bundle, so that both have one `BatonClient` and one `BatonError`.
 export * from './did/index.ts'
 export { byEvent, type EmittedEvent, eventsOf, ownAction } from './events.ts'
 export type { Executed } from './execute.ts'
-export { loadKey, loadReadingKey } from './key-files.ts'
+export { loadContext, loadKey, loadReadingKey } from './key-files.ts'
 export type { KnownMaster } from './known-network.ts'
 export type { ProvenTransaction } from './proof.ts'
 export type { SavedProof, Statement, Subject } from './proof-file.ts'

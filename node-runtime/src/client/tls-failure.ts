@@ -19,7 +19,8 @@ export function tlsFailure(error: unknown): { readonly why: string; readonly rem
   const code = (error as { code?: unknown } | undefined)?.code
   if (typeof code !== 'string') return null
   if (UNKNOWN_AUTHORITY.has(code)) {
-    const remedy = 'name the CA file of the nodes in BATON_API_CA (client library: `tls.ca`)'
+    const remedy =
+      "name a context of this node's cluster in BATON_CONTEXT (client library: `loadContext`), or the CA file of the nodes in BATON_API_CA (`tls.ca`)"
     return { why: `its certificate is from an unknown authority (${code})`, remedy }
   }
   const [why, remedy] = REASONS[code] ?? []

@@ -1,4 +1,4 @@
-/** The client of a command: addresses from `--url` or the environment, credentials from the environment. */
+/** The client of a command: addresses and credentials from `--url`, the environment or the context. */
 import { apiCredentials } from './api-credentials.ts'
 import { BatonClient, type BatonClientOptions } from './baton-client.ts'
 import { nodeUrls } from './node-urls.ts'

@@ -79,7 +79,14 @@ export async function createNode(
   carried.identity ??= await openIdentity(config, notices.trust, clock.wallNow, log)
   const { identity } = carried
   const fetch = (module: Hash) =>
-    fetchBeforeStart(module, { config, tls: identity.tls, trust: notices.trust, peers: knownPeers(config), log })
+    fetchBeforeStart(module, {
+      config,
+      identity,
+      tls: identity.tls,
+      trust: notices.trust,
+      peers: knownPeers(config),
+      log,
+    })
   installFrom(dirname(config.file), dataFolder)
   if (lacksFirstModule(config)) await fetch(genesis.module!)
   const applications = await NodeApplications.open(config, async (given, module, load) => {

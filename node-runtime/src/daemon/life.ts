@@ -42,6 +42,7 @@ import type { CarriedOver } from './node.ts'
 import { Outbox } from './outbox.ts'
 import type { AskToStop } from './status/can-stop.ts'
 import { logEvents } from './status/event-log.ts'
+import { watchGaps } from './status/going-live.ts'
 import { measureHeartbeatGaps } from './status/heartbeat-gaps.ts'
 import { watchOwnerKey } from './status/members.ts'
 import { measureMachine } from './status/node-metrics.ts'
@@ -188,6 +189,7 @@ async function build(
   measureSpeed(node, engine, isFull)
   watchMemory(node)
   watchOwnerKey(node)
+  watchGaps(node, status.service)
   endBeforeUnknownRules(node)
   followAgreedModules(node, () => membership.book.peers())
   const outbox = new Outbox(node, { transactions, links, mastership, served: snapshots.served }, fetchesBlocks)

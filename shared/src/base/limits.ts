@@ -416,6 +416,8 @@ export const LIMITS = {
   subscriberAliveMs: 1_000 as Ms,
   /** Configured names of a node's HTTP API, and unknown ones that its log names. */
   apiNames: 64,
+  /** Signed tokens that an API remembers as verified. Beyond that, the oldest is verified anew at its next request. */
+  signedTokens: 1_024,
   /** Time for clients' requests in one iteration of the event loop: the main thread also sends the master's heartbeats and votes. */
   clientSliceMs: 5 as Ms,
   /** Client requests that wait for a time slice, and how long they wait: less than a client waits for an answer. */

@@ -434,10 +434,13 @@ const TABLE = {
     remedy: 'The message says why. [Renew it by hand](network/keys.md#renew-a-certificate) before it expires.',
   },
   'reload-stuck': {
-    ...stuck('a file under [api] cannot be loaded, so its old content stays in use'),
+    ...URGENT,
+    blocksHome: false,
+    traits: ['starts-at-zero'],
+    effect: 'a file under [api] has a fault',
     fix: ['fix-files'],
     meaning:
-      'A changed certificate, key or list under `[api]` [is refused](operate/host.md#files-that-are-read-again). The old content stays in use, also a token that should have ended.',
+      'A changed certificate, key or list under `[api]` [has a fault](operate/host.md#files-that-are-read-again). The old certificate stays in use. Of a list, only the good entries count, so a client may be locked out.',
     remedy: 'The message names the file. Fix it before the next start.',
   },
   'disk-watch-stuck': {
@@ -604,6 +607,16 @@ const TABLE = {
     meaning:
       "The other members have agreed that this member's owner key is lost. After a waiting time, another key can take over.",
     remedy: 'If the key is not lost, the owner [objects](network/members.md#object) at once.',
+  },
+
+  'owner-key-half-replaced': {
+    ...URGENT,
+    blocksHome: false,
+    traits: ['starts-at-zero', 'of-ledger'],
+    fix: ['decide'],
+    meaning: 'The owner has replaced its key, but on the ledger the old key still acts for the member.',
+    remedy:
+      'Repeat `baton owner rotate-key` or `baton node send`: [replace an owner key](network/keys.md#replace-an-owners-key).',
   },
 
   // Raised at once, by an event.

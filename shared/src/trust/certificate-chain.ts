@@ -3,7 +3,7 @@
  * certificate also the signatures of the node and the authority. Works offline and without a clock (ID1–ID3, ID8).
  */
 
-import type { Jws, UnixMs } from '../base/ids.ts'
+import type { Jws, PublicKey, UnixMs } from '../base/ids.ts'
 import { isoDate } from '../base/iso-date.ts'
 import { LIMITS } from '../base/limits.ts'
 import { type Failure, failure, type Result, success } from '../base/result.ts'
@@ -84,6 +84,25 @@ export async function verifyCertificate(trust: Trust, jws: string): Promise<Resu
   return chain.ok ? success(chain.value.certificate) : chain
 }
 
+/**
+ * ID12: verifies the `base` of a chain for a client that knows only the keys of an owner. A renewal would need the authority's keys, which may have
+ * changed, so `expiresAt` is the latest date to which the owner allows one.
+ */
+export async function verifyByOwner(ownerKeys: readonly PublicKey[], base: string): Promise<Result<NodeCertificate>> {
+  const read = peeked('certificate', base)
+  if (!read.ok) return read
+  const certificate = read.value
+  const token =
+    certificate.token === undefined ? null : await verifyStatement('joinToken', certificate.token, ownerKeys)
+  if (token?.ok === false) return invalid(token.why)
+  const problem = token && delegationProblem(token.payload, certificate)
+  if (problem !== null) return invalid(problem)
+  const verified = await verifyStatement('certificate', base, token === null ? ownerKeys : [token.payload.key])
+  if (!verified.ok) return invalid(verified.why)
+  const { renewUntil = 0 } = token?.payload ?? certificate
+  return success({ ...certificate, expiresAt: Math.max(certificate.expiresAt, renewUntil) as UnixMs })
+}
+
 /** Reads a certificate, renewed or not, WITHOUT verifying it: for logs, and to find the keys to verify it with. */
 export function peekCertificate(jws: string): Result<NodeCertificate> {
   if (typeOf(jws) !== STATEMENT_TYPES.renewedCertificate) return peeked('certificate', jws)
@@ -93,6 +112,13 @@ export function peekCertificate(jws: string): Result<NodeCertificate> {
   if (!renewal.ok) return invalid(renewal.why)
   const base = peeked('certificate', renewal.payload.certificate)
   return base.ok ? success({ ...base.value, expiresAt: renewal.payload.expiresAt }) : base
+}
+
+/** The certificate as the owner or a join token has signed it, also inside a renewal. Nothing is verified. */
+export function baseOf(jws: Jws): Jws {
+  const outer = peekStatement('renewedCertificate', jws)
+  const renewal = outer.ok ? peekStatement('renewal', outer.payload.renewal) : outer
+  return renewal.ok ? renewal.payload.certificate : jws
 }
 
 /** ID8: why this renewal exceeds what the owner allows, or null. */

@@ -78,6 +78,12 @@ export function endOfOwnerKey(trust: Trust, cluster: ClusterId, key: PublicKey):
   return ends.length === 0 ? null : (Math.min(...ends) as UnixMs)
 }
 
+/** All owner keys of a cluster, each with its end if it was replaced. */
+export function ownerKeysOf(trust: Trust, cluster: ClusterId) {
+  const keys = clusterOf(trust, cluster)?.ownerKeys ?? []
+  return keys.map((key) => ({ key, until: endOfOwnerKey(trust, cluster, key) ?? undefined }))
+}
+
 /** The owner keys that have not been replaced. */
 export function presentOwnerKeys(trust: Trust, cluster: ClusterId): readonly PublicKey[] {
   const keys = clusterOf(trust, cluster)?.ownerKeys ?? []

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
-import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
+import { ownNodes } from '../../../node-runtime/src/setup/config/own-node.ts'
 
 const MEMBER = { uid: 4, gid: 65_534 }
 

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { portHolder } from '../../../node-runtime/src/daemon/host/port-holder.ts'
 import { writeStopReason } from '../../../node-runtime/src/daemon/membership/twins/stop-reason.ts'
 import { blockersOf } from '../../../node-runtime/src/operator/status/blockers.ts'
-import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
+import { ownNodes } from '../../../node-runtime/src/setup/config/own-node.ts'
 import { certificateOf } from '../daemon/membership-fixture.ts'
 
 const whySilent = (...given: Parameters<typeof blockersOf>) => blockersOf(...given).map(({ why }) => why)

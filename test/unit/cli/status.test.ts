@@ -10,7 +10,7 @@ import type { ChainProgress, KnownNode, MastersAnswer, NodeStatus } from '../../
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { keepSeenPeers } from '../../../node-runtime/src/daemon/status/seen-peers.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/operator/status/network-lines.ts'
-import { ownNodes } from '../../../node-runtime/src/operator/status/own-node.ts'
+import { ownNodes } from '../../../node-runtime/src/setup/config/own-node.ts'
 import { type Surveyed, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
 import { viewForeign, viewNetwork } from '../../../node-runtime/src/operator/status/view.ts'

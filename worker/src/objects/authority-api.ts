@@ -7,7 +7,7 @@ import type { ForeignSilenceOf } from '@baton/shared/core/mastership/audit/types
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { MastersTally, OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import type { OrderView, RegistryView } from '@baton/shared/formats/registry-view'
-import type { OperatorToken } from '@baton/shared/formats/statements/types'
+import type { AccessToken, OperatorToken } from '@baton/shared/formats/statements/types'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import type { ClusterFacts } from '@baton/shared/insight/overview'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
@@ -161,6 +161,8 @@ export interface AuthorityApi {
   owners(cluster: ClusterId): Promise<Result<OwnerKeys>>
   /** Returns the Worker's refusal after recording it. Refuses revoked tokens. */
   admit(cluster: ClusterId, call: OperatorCall): Promise<Result<null>>
+  /** ID11: verifies a token of a node or of the owner of this cluster. */
+  admitReader(cluster: ClusterId, token: Jws): Promise<Result<AccessToken>>
   operate(cluster: ClusterId, request: OperatorRequest): Promise<OperatorAnswer>
   explain(cluster: ClusterId): Promise<Result<ClusterExplanation>>
   facts(cluster: ClusterId): Promise<Result<SeenCluster>>

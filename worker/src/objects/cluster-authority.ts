@@ -10,6 +10,7 @@ import type { MastersTally } from '@baton/shared/core/mastership/registry/messag
 import { whyUnknown } from '@baton/shared/core/membership/standing'
 import { asAdmitted, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import type { OrderView } from '@baton/shared/formats/registry-view'
+import type { AccessToken } from '@baton/shared/formats/statements/types'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
@@ -118,6 +119,10 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
 
   async admit(cluster: ClusterId, call: OperatorCall): Promise<Result<null>> {
     return this.#with(cluster, (authority) => authority.admit(call))
+  }
+
+  async admitReader(cluster: ClusterId, token: Jws): Promise<Result<AccessToken>> {
+    return this.#with(cluster, (authority) => authority.admitReader(token))
   }
 
   async operate(cluster: ClusterId, request: OperatorRequest): Promise<OperatorAnswer> {

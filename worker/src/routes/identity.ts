@@ -1,4 +1,4 @@
-/** Joining, renewals and owners' notices. All requests are signed, so these routes need no authentication (ID3, ID8). */
+/** Joining, renewals and owners' notices. These requests are signed, so only the list of nodes needs a token (ID3, ID8, ID11). */
 
 import * as id from '@baton/shared/base/id-schemas'
 import { newestLines, pageOfChanges } from '@baton/shared/core/membership/exchange'
@@ -8,6 +8,7 @@ import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { sourceOf } from '../source.ts'
 import { asJson } from './as-json.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'
+import { memberAccess } from './operator-access.ts'
 import { json } from './responses.ts'
 import { clusterPath, errorSchema, networkPath } from './schemas.ts'
 
@@ -50,6 +51,8 @@ const nodes = createRoute({
   path: '/v1/networks/{network}/clusters/{cluster}/nodes',
   operationId: 'getNodes',
   summary: 'The nodes of a cluster with site, key, expiry, addresses and state',
+  security: [{ operator: [] }],
+  middleware: [memberAccess] as const,
   request: { params: clusterPath },
   responses: {
     200: json(

@@ -7,7 +7,7 @@ import { splitAnswerSchema } from '@baton/shared/wire/split-schema'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { asJson } from './as-json.ts'
 import { type AppContext, answered, checkNetwork, directoryOf } from './context.ts'
-import { type OperatorContext, operatorAccess } from './operator-access.ts'
+import { memberAccess, type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json, pageOf } from './responses.ts'
 import { errorSchema, eventsQuery, eventsSchema, mastersSchema, networkPath } from './schemas.ts'
 
@@ -44,6 +44,8 @@ const split = createRoute({
   operationId: 'getSplit',
   summary: 'Whether the network is split, and what that means for the chain',
   description: 'For nodes that miss their peers. The answer is at most a second old.',
+  security: [{ operator: [] }],
+  middleware: [memberAccess] as const,
   request: { params: networkPath },
   responses: {
     200: json('The split, or null', z.object(splitAnswerSchema.shape).openapi('Split')),

@@ -1,18 +1,24 @@
 /** Who may use the API of a node: first the names that it answers to (API11), then tokens and client certificates (API12). */
 import type { IncomingMessage } from 'node:http'
-import type { BatonError } from '@baton/shared/base/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
+import { Jobs } from '../../platform/jobs.ts'
 import type { ApiSecrets, ApiTexts } from '../../setup/config/api-secrets.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
-import type { ReportRefusal } from '../answer.ts'
-import { refuseStranger } from './credentials.ts'
+import { sourceOf } from '../time-slices.ts'
+import { bearerOf, refuseStranger } from './credentials.ts'
 import { type KnownNames, knownNames, refuseNames } from './names.ts'
 import { SecretsWatch } from './secrets-watch.ts'
+import { type CheckToken, SignedTokens } from './signed-tokens.ts'
+
+const TOKENS_LOOK_MS = 5_000
 
 export interface Access {
   readonly names: KnownNames
   /** As the files are now. */
   readonly secrets: () => ApiSecrets
+  /** They count wherever the node takes tokens. */
+  readonly signed?: SignedTokens
 }
 
 export interface ApiAccess extends Access {
@@ -27,6 +33,7 @@ export interface AccessPorts {
   readonly inUse: (files: FilesInUse) => void
   /** Called when other files count. */
   readonly changed: () => void
+  readonly checkToken?: CheckToken
   /** Called with why a file is not in use, or null. */
   readonly note: (why: string | null) => void
 }
@@ -40,7 +47,7 @@ export interface FilesInUse {
 /** @param texts as `SecretsWatch.open` takes them. @throws BatonError CONFIG_INVALID */
 export async function openAccess(
   config: Pick<NodeConfig, 'api' | 'listen' | 'advertise'>,
-  { log, inUse, changed, note }: AccessPorts,
+  { log, inUse, changed, note, checkToken }: AccessPorts,
   texts?: ApiTexts,
 ): Promise<ApiAccess> {
   const watch = await SecretsWatch.open(config.api.files, log, texts)
@@ -58,14 +65,36 @@ export async function openAccess(
     const sentence = `a client uses the unknown name ${name} for this API: if it is right, add ${setting} to baton.toml, and other names are refused`
     log.warn({ event: 'api-name-unknown', name, setting }, sentence)
   })
-  return { names, secrets: () => watch.secrets, look: () => watch.look(), stop: () => watch.stop() }
+  const signed = checkToken && config.api.files.tokens !== undefined && new SignedTokens(checkToken)
+  const jobs = new Jobs()
+  if (signed) jobs.add({ everyMs: TOKENS_LOOK_MS }, async () => void ((await signed.look()) && changed()))
+  jobs.start()
+  return {
+    names,
+    ...(signed && { signed }),
+    secrets: () => watch.secrets,
+    look: () => watch.look(),
+    stop() {
+      jobs.stop()
+      watch.stop()
+    },
+  }
 }
 
-/** Null when the request may go on. A refusal is also reported (RG11). */
-export function refuseAccess(access: Access, request: IncomingMessage, refused: ReportRefusal): BatonError | null {
-  const refusal = refuseNames(access.names, request) ?? refuseStranger(access.secrets(), request)
-  if (refusal === null) return null
-  const { code, message: why } = refusal
-  refused({ event: 'request-refused', kind: code, source: request.socket.remoteAddress ?? 'unknown', code, why })
-  return refusal
+/** Null when the request may go on. */
+export function whyRefused(access: Access, request: IncomingMessage): BatonError | null {
+  return refuseNames(access.names, request) ?? refuseStranger(access.secrets(), request, access.signed)
+}
+
+/** `whyRefused` for a new request, whose token may be a signed one that is not known yet. Only that takes a promise. */
+export function judgeRequest(access: Access, request: IncomingMessage): BatonError | null | Promise<BatonError | null> {
+  const refusal = whyRefused(access, request)
+  const token = refusal?.code === 'UNAUTHENTICATED' ? bearerOf(request) : undefined
+  if (access.signed === undefined || token?.split('.').length !== 3) return refusal
+  const remedy = 'use the context or the client token of `baton operator create`, from the owner of this cluster'
+  return access.signed
+    .learn(sourceOf(request), token)
+    .then((why) =>
+      why === null ? null : new BatonError('UNAUTHENTICATED', `the token is refused: ${why}`, { remedy }),
+    )
 }

@@ -6,6 +6,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { isForConsole } from '@baton/shared/insight/console-files'
 import { type ApiSecrets, digestOf } from '../../setup/config/api-secrets.ts'
 import { hasValidCertificate } from './client-certificate.ts'
+import type { SignedTokens } from './signed-tokens.ts'
 
 /** Load balancers have no credentials, and these answers only say whether the node works and as what. */
 export const OPEN = new Set(['/health', '/live', '/ready', '/can-stop', '/master', '/standby'])
@@ -20,15 +21,23 @@ export function credentialFor(method: string | undefined, path: string, accept: 
 }
 
 /** Null when the request may go on. A token or a certificate is enough if the node accepts both. */
-export function refuseStranger({ authorities, tokens }: ApiSecrets, request: IncomingMessage): BatonError | null {
+export function refuseStranger(
+  { authorities, tokens }: ApiSecrets,
+  request: IncomingMessage,
+  signed?: Pick<SignedTokens, 'has'>,
+): BatonError | null {
   const takesCertificates = authorities !== null
   if (tokens === null && !takesCertificates) return null
   const path = (request.url ?? '').split('?', 1)[0]!
   if (credentialFor(request.method, path, request.headers.accept) !== 'client') return null
   if (takesCertificates && hasValidCertificate(request.socket)) return null
-  const token = /^bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
-  if (tokens !== null && token !== undefined && isAccepted(tokens, token)) return null
+  const token = bearerOf(request)
+  if (tokens !== null && token !== undefined && (signed?.has(token) || isAccepted(tokens, token))) return null
   return unauthenticated(tokens !== null, takesCertificates, token !== undefined)
+}
+
+export function bearerOf({ headers }: IncomingMessage): string | undefined {
+  return /^bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1]
 }
 
 /** Compares with every token, so that the time says nothing about them. */
@@ -45,7 +54,7 @@ function unauthenticated(byToken: boolean, byCertificate: boolean, hasToken: boo
       : `this node answers only clients with ${wanted.join(' or ')} that it accepts`
   const ways = [
     byToken
-      ? 'send `Authorization: Bearer TOKEN` (baton commands: BATON_API_TOKEN_FILE=FILE, and this node as --url)'
+      ? 'send `Authorization: Bearer TOKEN` (baton commands: BATON_CONTEXT=FILE from `baton operator create`, or BATON_API_TOKEN_FILE=FILE with this node as --url)'
       : [],
     byCertificate ? 'show a client certificate (baton commands: BATON_API_CERTIFICATE=FILE, BATON_API_KEY=FILE)' : [],
   ].flat()

@@ -13,6 +13,7 @@ import {
   type ApiTexts,
   type Refusal,
   readSecrets,
+  usablePart,
   whyTooOpen,
 } from '../../setup/config/api-secrets.ts'
 import { whyOutOfDate } from '../../setup/config/pem.ts'
@@ -21,7 +22,7 @@ import type { ApiConfig } from '../../setup/config/types.ts'
 type Files = ApiConfig['files']
 type WatchLog = Pick<Log, 'info' | 'warn' | 'error'>
 type Group = readonly ApiFileKey[]
-type Read = { readonly ok: true; readonly texts: ApiTexts } | Refusal
+type Read = { readonly ok: true; readonly texts: ApiTexts } | (Refusal & { readonly readable?: string })
 
 const LOOK_MS = 5_000
 /** A file that is written in place is empty or short for a moment, and a list of tokens is valid also then. */
@@ -103,13 +104,26 @@ export class SecretsWatch {
   }
 
   async #lookAt(group: Group): Promise<Refusal | null> {
-    const first = await readGroup(this.#files, group)
-    if (!first.ok) return first
-    if (areSame(group, first.texts, this.#texts)) return null
+    const first = await this.#read(group)
+    if (first.texts === null || areSame(group, first.texts, this.#texts)) return first.fault
     await sleep(SETTLE_MS)
-    const second = await readGroup(this.#files, group)
-    if (!second.ok) return second
-    return areSame(group, first.texts, second.texts) ? this.#take(group, { ...this.#texts, ...second.texts }) : null
+    const { texts, fault } = await this.#read(group)
+    if (texts === null || !areSame(group, first.texts, texts)) return fault
+    return this.#take(group, { ...this.#texts, ...texts }) ?? fault
+  }
+
+  /** `texts` is what should count from now on. It is null if the old certificate must stay, because a server cannot do without one. */
+  async #read(group: Group): Promise<{ readonly texts: ApiTexts | null; readonly fault: Refusal | null }> {
+    const [key] = group
+    const read = await readGroup(this.#files, group)
+    if (key !== 'tokens' && key !== 'clientAuthority')
+      return read.ok ? { texts: read.texts, fault: null } : { texts: null, fault: read }
+    const judged = read.ok ? readSecrets(read.texts) : read
+    if (read.ok && judged.ok) return { texts: read.texts, fault: null }
+    return {
+      texts: { [key]: usablePart(key, (read.ok ? read.texts[key] : read.readable) ?? '') },
+      fault: judged as Refusal,
+    }
   }
 
   #take(group: Group, texts: ApiTexts): Refusal | null {
@@ -142,7 +156,7 @@ export class SecretsWatch {
     const looks = before?.why === why ? before.looks + 1 : 1
     this.#refused.set(group, { why, looks })
     if (looks !== 2) return
-    const sentence = `${whyUnusable(this.#files, refusal)}. Its old content stays in use, but the next start needs a good file`
+    const sentence = `${whyUnusable(this.#files, refusal)}. ${group.includes('certificate') ? 'Its old content stays in use' : 'Only its good entries count'}, and the next start needs a good file`
     this.#log.error({ event: 'api-files-refused', key, why }, sentence)
   }
 }
@@ -152,12 +166,14 @@ async function readGroup(files: Files, group: Group): Promise<Read> {
   for (const key of group) {
     const file = files[key]
     if (file === undefined) continue
+    let bytes: Buffer | undefined
     try {
       // A pipe or a device may never end.
       if (!(await stat(file)).isFile()) return { ok: false, key, why: 'it is not a regular file' }
-      texts[key] = textOf(await readFile(file))
+      bytes = await readFile(file)
+      texts[key] = textOf(bytes)
     } catch (error) {
-      return { ok: false, key, why: reasonOf(error) }
+      return { ok: false, key, why: reasonOf(error), readable: bytes?.toString() ?? '' }
     }
   }
   return { ok: true, texts }

@@ -268,6 +268,12 @@ const status = z.object({
   split: splitSchema.nullable().optional(),
   lastDay: totals,
   mempool: count,
+  gaps: z
+    .array(z.object({ code: text, why: text, fix: text }))
+    .optional()
+    .describe(
+      'What is still open before going live, and what closes it. Missing if only its own host reaches the node.',
+    ),
   verifier: text
     .optional()
     .describe('The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`.'),

@@ -72,7 +72,7 @@ export async function exportChain(what: string, options: Options['export']): Pro
       archive?.prover().transaction(id) ?? (trust === null ? client().transaction(id) : client().provenTransaction(id))
     // Before the file is made: a wrong range leaves nothing behind.
     let page = await read(from)
-    const output = await openOutput(out, opener !== null)
+    const output = await openOutput(out)
     let isWhole = false
     try {
       if (format === 'csv') await output.write(`${CSV_START}${csvLine(columns)}`)

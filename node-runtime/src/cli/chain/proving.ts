@@ -92,7 +92,7 @@ export async function prove(subject: Subject, genesisFile: string, options: Read
         ofNodes,
         fresh,
       ))
-  if (save !== undefined) writeNewFile(save, text)
+  if (save !== undefined) writeNewFile(save, text, true)
   if (oldest !== null) printTime('--max-age', 'the state may date from', oldest, options)
   if (options.json !== true) {
     process.stderr.write(`proven ${whenOf(shows)}${save === undefined ? '' : `, and saved as ${save}`}\n`)

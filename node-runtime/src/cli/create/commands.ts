@@ -101,7 +101,7 @@ function addNetwork(program: Command) {
     .action(lazy(async () => (await import('./network-firewall.ts')).networkFirewall))
   const check = withSources(network.command('check'))
     .description(
-      'go through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane; fail if a single loss stops the chain',
+      'go through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane; fail if a single loss stops the chain. On real hosts, also check what must hold before going live',
     )
     .argument(
       '[folder]',
@@ -120,16 +120,12 @@ function addNetwork(program: Command) {
 function addFounding(network: Command) {
   const folder = ['<folder>', 'folder written by `baton network assemble`'] as const
   const assemble = networkTerms(network.command('assemble'))
-    .description('make genesis from the public files of the members; the same files and options give the same bytes')
+    .description('make genesis from the public files of the members; each call makes another network')
     .argument('<files...>', 'files written by `baton member create`, in any order')
     .requiredOption('--out <folder>', 'folder to write into')
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .requiredOption('--authority-public-key <key>', 'public key of the control plane, from whoever will run it')
     .option('--application <file>', "module of the network's own application; genesis gets its name and its hash")
-    .option(
-      '--rehearsal',
-      'give genesis the present time, so that nothing of this network counts in another one from the same files',
-    )
     .option('--json', 'print one JSON object')
   assemble.action(lazy(async () => (await import('./network-assemble.ts')).networkAssemble))
   const review = network
@@ -158,8 +154,7 @@ export function clusterTerms<Args extends unknown[], Given extends OptionValues>
     .option('--preset <name>', 'timing between the hosts: fast, lan, metro or wan', 'lan')
     .option(
       '--durability <kind>',
-      'a master without a standby continues alone (preferred) or waits for one (required)',
-      'preferred',
+      'a master without a standby continues alone (preferred) or waits for one (required) (default: preferred; for the only member of a network, required)',
     )
     .option(
       '--policy <file>',
@@ -176,7 +171,7 @@ function networkTerms<Args extends unknown[], Given extends OptionValues>(comman
       '--audit <file>',
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
     )
-    .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 0}')
+    .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 1}')
     .option(
       '--rules <version>',
       'version of the ledger rules: 3 for programs of Baton 0.3.0, 2 for those of 0.2.0, 1 for those of 0.1.0',
@@ -235,9 +230,15 @@ function addControlPlane(program: Command) {
       'private key of the authority, written by `baton key create` or `baton network init`',
     )
     .option('--data <folder>', 'folder for the registries (default: data in the folder)')
-    .option('--listen <address>', 'host:port for the nodes', '127.0.0.1:8787')
-    .option('--certificate <file>', 'TLS certificate with its chain, PEM (default: plain HTTP, for a proxy in front)')
-    .option('--certificate-key <file>', 'private key of the TLS certificate, PEM')
+    .option(
+      '--listen <address>',
+      'host:port for the nodes (default: 0.0.0.0:8787 with a certificate, else 127.0.0.1:8787)',
+    )
+    .option(
+      '--certificate <file>',
+      'TLS certificate with its chain, PEM (default: tls.pem in the folder; else plain HTTP, for a proxy in front)',
+    )
+    .option('--certificate-key <file>', 'private key of the TLS certificate, PEM (default: tls.key in the folder)')
     .option(
       '--client-address-header <name>',
       'header in which the proxy in front names the client, such as X-Forwarded-For',

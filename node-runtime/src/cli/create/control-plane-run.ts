@@ -46,12 +46,13 @@ async function serve(running: ControlPlane, stopped: AbortSignal, log: Log): Pro
 }
 
 function settingsOf(folder: string, options: RunOptions): ControlPlaneOptions {
+  const tlsFiles = tlsIn(folder, options)
   return {
     network: readControlPlane(folder),
     authorityKeyJwk: readSecret(options.authorityKey),
     data: options.data ?? join(folder, 'data'),
-    listen: addressIn(options.listen),
-    tlsFiles: tlsIn(options),
+    listen: addressIn(options.listen ?? (tlsFiles === null ? '127.0.0.1:8787' : '0.0.0.0:8787')),
+    tlsFiles,
     clientAddressHeader: options.clientAddressHeader ?? null,
     alerts: alertsIn(options),
   }
@@ -73,7 +74,10 @@ function addressIn(text: string): Address {
   throw new BatonError('BAD_REQUEST', `--listen "${text}" is not host:port`, { remedy: 'for example 0.0.0.0:8787' })
 }
 
-function tlsIn({ certificate, certificateKey: key }: RunOptions): ControlPlaneOptions['tlsFiles'] {
+function tlsIn(folder: string, options: RunOptions): ControlPlaneOptions['tlsFiles'] {
+  const inFolder = { certificate: join(folder, 'tls.pem'), certificateKey: join(folder, 'tls.key') }
+  const isInFolder = (options.certificate ?? options.certificateKey) === undefined && existsSync(inFolder.certificate)
+  const { certificate, certificateKey: key } = isInFolder ? inFolder : options
   if (certificate === undefined && key === undefined) return null
   if (certificate === undefined || key === undefined) {
     throw new BatonError('BAD_REQUEST', 'TLS needs both --certificate and --certificate-key')

@@ -30,6 +30,7 @@ import { VERSION } from '../../platform/program/version.ts'
 import { quoted } from '../../platform/text/invisible.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import { genesisTextIn } from '../../setup/config/genesis-file.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
 import { readKeyFile } from '../../setup/identity/key-file.ts'
 import { loadGenesis } from '../genesis-option.ts'
@@ -71,7 +72,7 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   const files = controlPlaneFiles({
     ...place,
     site,
-    genesisText: readText(file),
+    genesisText: genesisTextIn(file),
     worker: await bundledWorker(),
   })
   const missing = files.filter(({ path }) => !existsSync(join(folder, path)))

@@ -28,7 +28,9 @@ export function clusterTermsOf({ preset, durability, policy }: ClusterTermOption
   return {
     preset: oneOf('--preset', preset, Object.keys(TIMING_PRESETS) as TimingPreset[]),
     policy: {
-      durability: oneOf<ClusterPolicy['durability']>('--durability', durability, ['preferred', 'required']),
+      ...(durability !== undefined && {
+        durability: oneOf<ClusterPolicy['durability']>('--durability', durability, ['preferred', 'required']),
+      }),
       ...(policy === undefined ? {} : readPart('--policy', policy)),
     },
   }

@@ -2,7 +2,7 @@ import { applicationIn } from '../../operator/application/trial-genesis.ts'
 import { assemble, foundingFiles, type HandedIn } from '../../operator/network/founding/founding.ts'
 import { readMemberFile } from '../../operator/network/member-file.ts'
 import { writeNewFiles } from '../../platform/files/write-files.ts'
-import { authorityUrlOf } from '../../platform/http/authority-url.ts'
+import { newAuthorityUrlOf } from '../../platform/http/authority-url.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { publicKeyOption } from '../../setup/identity/public-file.ts'
 import type { Options } from './commands.ts'
@@ -17,8 +17,8 @@ export async function networkAssemble(
   const terms = {
     ...networkTermsOf(options),
     ...(options.application === undefined ? {} : { application: await applicationIn(options.application) }),
-    ...(options.rehearsal === true && { rehearsedAt: new Date().toISOString() }),
-    authorityUrl: authorityUrlOf(options.authorityUrl),
+    createdAt: new Date().toISOString(),
+    authorityUrl: newAuthorityUrlOf(options.authorityUrl),
     authorityKey: publicKeyOption('--authority-public-key', options.authorityPublicKey),
   }
   const handedIn: HandedIn[] = []

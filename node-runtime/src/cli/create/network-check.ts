@@ -8,12 +8,16 @@ import { overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss } from '@baton/shared/insight/loss'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { Sources } from '../../operator/console/local/sources.ts'
+import type { Finding } from '../../operator/control-plane/finding.ts'
 import { countOf, describeLosses } from '../../operator/drill/check/describe.ts'
 import { checkLosses, isSurvived } from '../../operator/drill/check/every-loss.ts'
 import { readLayout } from '../../operator/drill/check/read-layout.ts'
 import { problemLines } from '../../operator/drill/redundancy.ts'
+import { checklist } from '../../operator/network/checklist.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
+import { oneLine } from '../../platform/text/inert.ts'
 import { quoted } from '../../platform/text/invisible.ts'
+import { formatTable } from '../../platform/text/table.ts'
 import type { SourceOptions } from '../options.ts'
 import { sourcesOptionsOf } from '../source-options.ts'
 import type { Options } from './commands.ts'
@@ -23,7 +27,8 @@ const SITE_UNKNOWN = `It is unknown where the control plane runs, and the loss o
 /** @throws BatonError LAYOUT_FRAGILE; BAD_REQUEST, CONFIG_UNREADABLE, CONFIG_INVALID, UNREACHABLE, UNAUTHENTICATED */
 export async function networkCheck(folder: string | undefined, options: Options['network']['check']): Promise<void> {
   const { controlPlaneSite, json } = options
-  const overview = folder === undefined ? await running(options) : await planned(folder, options)
+  const { overview, items } =
+    folder === undefined ? await running(options) : { overview: await planned(folder, options), items: [] }
   const nodes = overview.clusters.flatMap((facts) => facts.nodes)
   const sites: readonly string[] = sitesOf(nodes)
   if (controlPlaneSite !== undefined && controlPlaneSite !== OUTSIDE && !sites.includes(controlPlaneSite)) {
@@ -49,6 +54,7 @@ export async function networkCheck(folder: string | undefined, options: Options[
       isAssumed,
       problems,
       losses,
+      ...(items.length > 0 && { checklist: items }),
     })
   else {
     const size = `clusters: ${overview.clusters.length}, nodes: ${nodes.length}, sites: ${sites.join(', ')}`
@@ -58,12 +64,25 @@ export async function networkCheck(folder: string | undefined, options: Options[
       ),
     )
     print(`\n${describeLosses(losses, isAssumed)}`)
+    if (items.length > 0)
+      print(
+        `\nGoing live:\n${formatTable(items.map(({ what, ok, detail }) => [ok ? 'ok' : 'OPEN', what, oneLine(detail)]))}`,
+      )
   }
-  if (fatal.every(({ kind }) => kind === 'two-hosts')) return
+  if (fatal.every(({ kind }) => kind === 'two-hosts')) return requireClosed(items)
   throw fragile(
     fatal.some(({ chain }) => chain === 'stops'),
     `${countOf(fatal)} of ${countOf(losses)}`,
   )
+}
+
+function requireClosed(items: readonly Finding[]): void {
+  const open = new Set(items.flatMap(({ what, ok }) => (ok ? [] : what)))
+  if (open.size === 0) return
+  throw new BatonError('CONFIG_INVALID', `the network is not ready to go live: ${[...open].join(', ')}`, {
+    why: 'the layout survives each single loss, but these items are open',
+    remedy: 'each line with OPEN says what closes it',
+  })
 }
 
 function relaysUnknown(folder: string | undefined): string {
@@ -84,7 +103,12 @@ async function planned(folder: string, { url, authorityUrl, token }: SourceOptio
   throw new BatonError('BAD_REQUEST', 'give either a folder, or the address of a running network')
 }
 
-async function running(options: Options['network']['check']): Promise<Overview> {
-  const sources = new Sources(sourcesOptionsOf(options))
-  return sources.look().finally(() => sources.close())
+async function running(options: Options['network']['check']) {
+  const given = await sourcesOptionsOf(options)
+  const sources = new Sources(given)
+  try {
+    return { overview: await sources.look(), items: await checklist(sources, given) }
+  } finally {
+    await sources.close()
+  }
 }

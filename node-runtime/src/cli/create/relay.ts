@@ -9,8 +9,7 @@ import { print } from '../../platform/program/command-io.ts'
 import type { Address } from '../../platform/sockets/address.ts'
 import { formatAddress, parseAddress, whyNoAddress } from '../../platform/sockets/address.ts'
 import { relayFiles } from '../../platform/sockets/open-files.ts'
-import { readText } from '../../platform/text/read-text.ts'
-import { readGenesis } from '../../setup/config/genesis-file.ts'
+import { genesisTextIn, readGenesis } from '../../setup/config/genesis-file.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
 import type { Options } from './commands.ts'
@@ -44,7 +43,7 @@ export function relayRun(options: Options['relay']['run']): Promise<void> {
 export function relayWrite(folder: string, options: RelayCommandOptions): void {
   const { genesis, listen, monitor } = settingsOf(options)
   writeNewFiles(folder, [
-    { path: 'genesis.json', content: readText(options.genesis) },
+    { path: 'genesis.json', content: genesisTextIn(options.genesis) },
     { path: RELAY_UNIT, content: relayUnit(genesis.network, listen, monitor) },
   ])
   print(`${folder} has what a relay of network ${genesis.network} needs, and no secret.`)

@@ -1,6 +1,7 @@
 /** `baton console`: serves the console on loopback until Ctrl-C. */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { commandContext } from '../../client/command-context.ts'
 import { startLocalConsole } from '../../operator/console/local/server.ts'
 import { Sources, type SourcesOptions } from '../../operator/console/local/sources.ts'
 import { print } from '../../platform/program/command-io.ts'
@@ -13,19 +14,19 @@ import type { Options } from './commands.ts'
 export async function runConsole(options: Options['console']): Promise<void> {
   const { port = 0 } = options
   if (port > 65_535) throw new BatonError('BAD_REQUEST', `--port ${port} is above 65535`)
-  const genesis = options.genesis === undefined ? null : loadGenesis(options.genesis)
-  const given = sourcesOptionsOf(options)
+  const { isOfHost, genesisFile } = commandContext()
+  const file = options.genesis ?? (isOfHost || options.url !== undefined ? undefined : genesisFile)
+  const genesis = file === undefined ? null : loadGenesis(file)
+  const given = await sourcesOptionsOf(options)
   const { tokens } = given
   const sources = new Sources(given)
   try {
     await Promise.all(tokens.map((token) => checkToken(sources, token)))
     const { network, controlPlaneError } = await sources.look()
     if (genesis !== null && genesis.network !== network) {
-      throw new BatonError(
-        'GENESIS_INVALID',
-        `${options.genesis} is the genesis of ${genesis.network}, not of ${network}`,
-        { why: 'the file belongs to another network' },
-      )
+      throw new BatonError('GENESIS_INVALID', `${file} is the genesis of ${genesis.network}, not of ${network}`, {
+        why: 'the file belongs to another network',
+      })
     }
     warn(controlPlaneError)
     const server = await startLocalConsole({
@@ -38,7 +39,7 @@ export async function runConsole(options: Options['console']): Promise<void> {
     print(`console of ${network}: ${server.url}`)
     print(
       tokens.length === 0
-        ? 'For events and operations, give --authority-url and --token. Ctrl-C ends it.'
+        ? "For events and operations, name an operator's context in BATON_CONTEXT. Ctrl-C ends it."
         : 'Whoever has this address can use your tokens until Ctrl-C ends the console.',
     )
     await aborted(stop)

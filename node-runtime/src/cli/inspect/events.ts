@@ -17,7 +17,7 @@ export async function events(cluster: string, options: Options['events']): Promi
   checkKinds(kinds ?? [])
   const isWanted = ({ event }: ToldEvent) => kinds === undefined || kinds.includes(event.event)
   endWithOutput()
-  const shown = connected(options, async ({ client }) => {
+  const shown = connected({ cluster }, options, async ({ client }) => {
     let seen = after
     if (last !== undefined) {
       const newest = await newestEvents(client, cluster, { last, after, isWanted })

@@ -6,6 +6,7 @@ import { diagnose } from '@baton/shared/insight/diagnosis'
 import { PROBLEMS } from '@baton/shared/insight/problems'
 import { withHeldBack } from '@baton/shared/insight/voting-lines'
 import { apiCredentials } from '../../client/api-credentials.ts'
+import { commandContext } from '../../client/command-context.ts'
 import { Sources } from '../../operator/console/local/sources.ts'
 import { startOf } from '../../operator/status/start.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
@@ -13,10 +14,11 @@ import { inert } from '../../platform/text/inert.ts'
 import type { Connection } from '../operator-connection.ts'
 import { connected } from '../operator-connection.ts'
 import type { OperatorOptions } from '../options.ts'
+import { namedUrls } from '../source-options.ts'
 
 /** Shows whether the cluster could fail over now, to which node, and what is missing. */
 export async function explain(cluster: string, options: OperatorOptions): Promise<void> {
-  await connected(options, async (connection) => {
+  await connected({ cluster }, options, async (connection) => {
     const answer = await connection.client.explain(cluster)
     const found = await diagnosisThrough(connection).catch(() => null)
     const facts = found?.overview.clusters.find((one) => one.cluster === cluster)
@@ -49,7 +51,7 @@ async function diagnosisThrough({ url, token: text, operator }: Connection): Pro
   const start = startOf(undefined)
   // An empty registry names no node, so the survey also begins where that of `baton status` does. This host may have nodes of other networks.
   const own = start.own.filter(({ authorityUrl }) => authorityUrl?.replace(/\/+$/, '') === url)
-  const urls = start.named ? start.urls : own.map((node) => node.url)
+  const urls = start.named || !commandContext().isOfHost ? namedUrls() : own.map((node) => node.url)
   const sources = new Sources({
     authorityUrl: url,
     tokens: [{ text, operator }],

@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander'
 import { DEFAULT_URL } from '../../client/node-urls.ts'
 import { collect } from '../options.ts'
 
-const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`
+const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the context, the node of this host, or ${DEFAULT_URL})`
 
 export function addStatus(program: Command) {
   return program

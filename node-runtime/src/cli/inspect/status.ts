@@ -1,7 +1,8 @@
 import { BatonError } from '@baton/shared/base/errors'
+import { commandContext } from '../../client/command-context.ts'
 import { noAnswerFrom } from '../../operator/status/ask-node.ts'
-import { startOf } from '../../operator/status/start.ts'
-import { loadSilentHost, Surveyor, surveyOnce } from '../../operator/status/survey.ts'
+import { type Start, startOf } from '../../operator/status/start.ts'
+import { loadSilentHost, type Survey, Surveyor, surveyOnce } from '../../operator/status/survey.ts'
 import { type View, viewForeign, viewNetwork } from '../../operator/status/view.ts'
 import { endWithOutput, print } from '../../platform/program/command-io.ts'
 import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
@@ -20,7 +21,9 @@ export async function status({ url, json = false, watch = false, check = false }
   const onlyGiven = start.urls.length > 1 && url !== undefined
   const surveyor = new Surveyor({ ...start, onlyGiven })
   const look = async () => {
-    const survey = await surveyor.survey()
+    const first = await surveyor.survey()
+    const isBlind = !onlyGiven && first.nodes.every(({ answer }) => answer === null)
+    const survey = (isBlind && (await surveyElsewhere(surveyor, start, first))) || first
     const foreign = [...survey.foreign].map(async ([network, urls]) =>
       viewForeign(network, await surveyOnce({ ...start, onlyGiven, network, urls }), json),
     )
@@ -51,6 +54,19 @@ export async function status({ url, json = false, watch = false, check = false }
       remedy: 'try again, also at a node of another site',
     })
   }
+}
+
+/** Asks the other nodes of the context, and the control plane. Null if neither is known. `asked` stays the nodes that the operator meant. */
+async function surveyElsewhere(surveyor: Surveyor, { urls }: Start, { asked }: Survey): Promise<Survey | null> {
+  const context = commandContext()
+  // The nodes of this host may belong to another network than an address that was given.
+  const isMeant = !context.isOfHost || urls.some((url) => context.urls.includes(url))
+  const others = isMeant ? context.urls.filter((url) => !urls.includes(url)) : []
+  const authorityUrl = process.env.BATON_AUTHORITY_URL || (isMeant ? context.authorityUrl : undefined)
+  const central = authorityUrl === undefined ? null : await (await loadSilentHost()).askControlPlane(authorityUrl)
+  const reported = [...others, ...(central?.masters ?? [])]
+  if (reported.length === 0 && !central?.overview) return null
+  return { ...(await surveyor.survey(reported, Promise.resolve(central?.overview ?? null))), asked }
 }
 
 function textOf(views: readonly View[]): string {

@@ -27,7 +27,7 @@ const LISTENS_WITHIN_MS = 3 * LIMITS.lostAfterMs
 
 export async function continueWithout(cluster: string, given: OperationOptions): Promise<void> {
   const options = { ...given, reason: given.reason ?? 'baton recovery continue' }
-  await connected(options, async ({ client }) => {
+  await connected({ cluster }, options, async ({ client }) => {
     let next = await nextStep(client, cluster)
     if (next.operation !== null) requireConsent(cluster, next.inventory, options.giveUp)
     if (next.operation !== null && options.dryRun !== true) {

@@ -9,7 +9,6 @@ import type { Settings } from '../../operator/drill/journal.ts'
 import type { Wish } from '../../operator/drill/plan.ts'
 import type { KeyOptions } from '../../setup/identity/key-options.ts'
 import { parseDuration } from '../duration.ts'
-import { tokenFilesOf } from '../source-options.ts'
 import type { Options } from './commands.ts'
 
 export type DrillOptions = Options['drill']
@@ -53,10 +52,13 @@ export function namesKey({ key, signerCommand, publicKey }: KeyOptions): boolean
 /** @param reached the addresses, also if they are from the environment @throws BatonError BAD_REQUEST */
 export function settingsOf(options: DrillOptions, reached: Pick<Settings, 'authorityUrl' | 'url'>): Settings {
   const { key, genesis, application } = options
+  const tokens =
+    options.token ?? (process.env.BATON_OPERATOR_TOKEN_FILE ? [process.env.BATON_OPERATOR_TOKEN_FILE] : undefined)
   return {
     directory: process.cwd(),
     ...reached,
-    token: tokenFilesOf(options).map((file) => lasting('--token', file)),
+    // Without a file, the tokens are those of the context, which the other process inherits.
+    ...(tokens !== undefined && { token: tokens.map((file) => lasting('--token', file)) }),
     ...(key === undefined ? {} : { key: lasting('--key', key) }),
     genesis: lasting('--genesis', genesis),
     ...(application === undefined ? {} : { application: resolve(application) }),

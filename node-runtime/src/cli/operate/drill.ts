@@ -28,7 +28,7 @@ import { loadAnyKey } from '../../setup/identity/load-key.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import { trusted } from '../chain/proving.ts'
 import type { SourceOptions } from '../options.ts'
-import { sourcesOptionsOf, tokenFilesOf } from '../source-options.ts'
+import { sourcesOptionsOf } from '../source-options.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
 import { type DrillOptions, namesKey, settingsOf, wishOf } from './drill-wish.ts'
 
@@ -62,9 +62,7 @@ function signerOf(options: KeyOptions): Promise<SigningKey> {
 }
 
 async function connect(options: SourceOptions & Pick<Settings, 'genesis' | 'application'>) {
-  // With a token, there is an address of the control plane, or an error that asks for it.
-  const authorityUrl = options.authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? ''
-  const read = sourcesOptionsOf({ ...options, authorityUrl, token: tokenFilesOf(options) })
+  const read = await sourcesOptionsOf(options, true)
   const given = { ...read, authorityUrl: read.authorityUrl! }
   return { access: new Access(given, await trusted(options.genesis, options.application)), given }
 }

@@ -6,7 +6,7 @@ import { perform } from './perform.ts'
 
 /** Removes a node from the sync set and bars it until an operator clears it (RG9). */
 export async function evict(node: string, options: OperationOptions): Promise<void> {
-  await connected(options, async ({ client, operator }) => {
+  await connected({ node }, options, async ({ client, operator }) => {
     const { cluster } = operator
     const { master } = (await founded(client, cluster)).state
     const switches = node === master ? ' It is the master, so another node takes over first.' : ''

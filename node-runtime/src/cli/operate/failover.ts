@@ -7,7 +7,7 @@ import { perform } from './perform.ts'
 
 /** A forced switch (RG9): orders the replacement of the master, and bars it. */
 export async function failover(cluster: string, options: Options['failover']): Promise<void> {
-  await connected(options, async ({ client }) => {
+  await connected({ cluster }, options, async ({ client }) => {
     const { state: before } = await founded(client, cluster)
     const { master } = before
     const danger = `${master} will be replaced as soon as another node can take over, and stays barred until it is verified or cleared.`

@@ -6,12 +6,12 @@ import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import type { AuthorityClient } from '../../client/authority-client.ts'
-import { nodeUrls } from '../../client/node-urls.ts'
 import { overviewSchema } from '../../operator/console/local/overview-schema.ts'
 import { askNode } from '../../operator/status/ask-node.ts'
 import { problemsOf } from '../../operator/status/render.ts'
 import { type Surveyed, surveyOnce } from '../../operator/status/survey.ts'
 import { oneLine } from '../../platform/text/inert.ts'
+import { namedUrls } from '../source-options.ts'
 
 /** A running node, and its last block. */
 export interface Tip {
@@ -32,8 +32,7 @@ async function survey(client: AuthorityClient, cluster: string): Promise<readonl
   const { state } = await client.status(cluster)
   const urls = state?.members.map(({ apiAddress }) => apiAddress) ?? []
   // The arbiter has named these addresses, so only those that the operator has given get a token.
-  const given = process.env.BATON_URL ? nodeUrls(undefined) : []
-  return surveyOnce({ urls: given, network: state?.network }, urls).then(
+  return surveyOnce({ urls: namedUrls(), network: state?.network }, urls).then(
     (survey) => survey.nodes,
     () => [],
   )
@@ -74,7 +73,7 @@ export async function inventoryOf(client: AuthorityClient, own: string): Promise
   // The API of another member is closed as a rule, and its own operator is asked about its folders.
   const unasked = [...tips.values()].filter(({ cluster, node }) => cluster === own && !answers(node))
   const why =
-    'its node runs, and its API does not answer this machine. If it needs a token, name its address in BATON_URL'
+    'its node runs, and its API does not answer this machine. If it needs a token, name a context in BATON_CONTEXT, or its address in BATON_URL'
   const copies = [
     ...[...tips.values()].map(
       ({ node, height }) => ({ node, kind: 'database', heights: { from: 1, to: height } }) as const,

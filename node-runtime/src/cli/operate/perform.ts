@@ -71,7 +71,7 @@ export async function perform(
 
 /** For an operation that needs nothing from the registry or the token. */
 export async function connectAndPerform(options: OperationOptions, operation: Operation): Promise<void> {
-  await connected(options, async ({ client }) => void (await perform(client, operation, options)))
+  await connected(operation, options, async ({ client }) => void (await perform(client, operation, options)))
 }
 
 export function report({ state, events }: OperationAnswer, dryRun: boolean, { json }: OperationOptions): void {

@@ -15,7 +15,7 @@ export async function confirmFenced(cluster: string, options: OperationOptions):
 
 /** RG6. */
 export async function allowDataLoss(node: string, options: OperationOptions): Promise<void> {
-  await connected(options, async ({ client, operator }) => {
+  await connected({ node }, options, async ({ client, operator }) => {
     const danger = `${node} may take over once. Log entries that it lacks are lost, and the cluster does not vote until it has recovered.`
     const { cluster } = operator
     await perform(client, { name: 'allow-data-loss', cluster, fields: { node }, danger }, options)
@@ -25,7 +25,7 @@ export async function allowDataLoss(node: string, options: OperationOptions): Pr
 /** RC4. */
 export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
   const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one lacks a log or has an old disk, votes may conflict.`
-  await connected(options, async ({ client }) => {
+  await connected({ cluster }, options, async ({ client }) => {
     const { state } = await founded(client, cluster)
     await withAllBlocks(client, state, options)
     const lines = inventoryLines(await inventoryOf(client, cluster))

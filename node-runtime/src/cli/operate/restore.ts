@@ -18,7 +18,7 @@ export async function freeze(cluster: string, options: OperationOptions): Promis
 
 /** RG8. */
 export async function raiseGeneration(cluster: string, options: Options['restore']['raiseGeneration']): Promise<void> {
-  await connected(options, async ({ client }) => {
+  await connected({ cluster }, options, async ({ client }) => {
     const orders = (options.order ?? []).map((node) => {
       return { id: randomUUID(), node, cause: 'operator', why: options.reason ?? 'repeated in a restore' }
     })

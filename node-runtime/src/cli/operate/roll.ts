@@ -3,7 +3,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import { NAME_PATTERN } from '@baton/shared/base/ids'
-import { nodeUrls } from '../../client/node-urls.ts'
 import { checkImage, checkNamespace } from '../../operator/kubernetes/labels.ts'
 import type { Fleet } from '../../operator/roll/fleet.ts'
 import { Hosts } from '../../operator/roll/hosts.ts'
@@ -12,7 +11,8 @@ import { Roll, type RollPorts, type RollStep } from '../../operator/roll/roll.ts
 import { switchOver } from '../../operator/roll/switch-over.ts'
 import { printAside, printJson, printLines } from '../../platform/program/command-io.ts'
 import { parseTime } from '../duration.ts'
-import { type Connection, connected } from '../operator-connection.ts'
+import { type Connection, connected, operatorTokens } from '../operator-connection.ts'
+import { namedUrls } from '../source-options.ts'
 import type { Options } from './commands.ts'
 import { founded } from './current-master.ts'
 
@@ -28,7 +28,7 @@ export async function roll(cluster: string, options: RollOptions): Promise<void>
   if (wait > WAIT_MS_MAX) throw new BatonError('BAD_REQUEST', '--wait is at most 1d')
   const since = sinceOf(options)
   const withArbiter = (fleetOf: (connection: Connection) => Promise<Fleet>) =>
-    connected(options, async (connection) => {
+    connected({ cluster }, options, async (connection) => {
       const { role, name } = connection.operator
       if (role === 'viewer' && options.dryRun !== true) {
         throw new BatonError(
@@ -47,8 +47,7 @@ export async function roll(cluster: string, options: RollOptions): Promise<void>
       image: image === null ? null : checkImage(image),
       warn: (text) => printAside(`note: ${text}`),
     })
-    if ((options.token ?? process.env.BATON_OPERATOR_TOKEN_FILE ?? '') === '')
-      return rollFleet(pods, null, since, options)
+    if (options.token === undefined && operatorTokens().length === 0) return rollFleet(pods, null, since, options)
     return withArbiter(async ({ client }) => founded(client, cluster).then(() => pods))
   }
   if (command === undefined || command.trim() === '') {
@@ -59,7 +58,7 @@ export async function roll(cluster: string, options: RollOptions): Promise<void>
   await withArbiter(async ({ client: arbiter }) => {
     const { members, quarantine = [] } = (await founded(arbiter, cluster)).state
     const retired = [...members.filter(({ revoked }) => revoked), ...quarantine.filter(({ evicted }) => evicted)]
-    const urls = url === undefined && !process.env.BATON_URL ? [] : nodeUrls(url)
+    const urls = namedUrls(url)
     return Hosts.open({
       cluster,
       arbiter,

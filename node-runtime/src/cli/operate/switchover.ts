@@ -15,7 +15,7 @@ import { perform } from './perform.ts'
 export async function switchover(cluster: string, options: Options['switchover']): Promise<void> {
   const now = Date.now()
   const at = options.at === undefined ? 0 : parseTime('--at', options.at, now)
-  await connected(options, async ({ client }) => {
+  await connected({ cluster }, options, async ({ client }) => {
     if (options.cancel === true) {
       await perform(client, { name: 'cancel-switchover', cluster }, options)
       return

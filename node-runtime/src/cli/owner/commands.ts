@@ -22,6 +22,9 @@ import {
 const DRY_RUN = ['--dry-run', 'show what would end, and change nothing'] as const
 const YES = ['--yes', 'do not ask for confirmation (asked only on a terminal)'] as const
 
+const LEDGER_URL_HELP =
+  'API address of a node, for the change on the ledger (default: $BATON_URL, the context, or the masters)'
+
 export const HEADING = 'Sign as the owner of a cluster:'
 
 export type Options = ParsedOptions<typeof addCommands>
@@ -46,6 +49,10 @@ function addNode(program: Command) {
     .description('list the nodes of the network with role, site, state and expiry of the certificate')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
     .requiredOption('--authority-url <url>', 'address of the control plane')
+    .option(
+      '--token <file>',
+      'file with an operator token of any cluster (default: $BATON_OPERATOR_TOKEN_FILE, or the context)',
+    )
     .option('--cluster <name>', 'only this cluster')
     .option('--json', 'print one JSON object for each node')
   list.action(lazy(async () => (await import('./node-list.ts')).nodeList))
@@ -97,6 +104,7 @@ function addNode(program: Command) {
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .option('--json', 'print one JSON object')
     .option('--out <file>', 'for a new owner key: file that later commands need as --owner-changes')
+    .option('--url <address>', `for a new owner key: ${LEDGER_URL_HELP}`, collect)
     .option(...DRY_RUN)
     .option(...YES)
   send.action(lazy(async () => (await import('./node-send.ts')).noticeSend))
@@ -115,6 +123,7 @@ function addToken(program: Command) {
     .option('--uses <count>', 'how many nodes may join with the token', wholeNumber, 1)
     .addOption(period('--expires <time>', 'how long the token is valid: 30m, 1h, 2d', '1h'))
     .addOption(period('--renew-for <time>', 'how long the nodes may renew their certificates', '5y'))
+    .option('--out <file>', 'new file for the token, with mode 0600 (default: standard output)')
     .option('--json', 'print one JSON object')
   create.action(lazy(async () => (await import('./token-create.ts')).tokenCreate))
   takingJoinToken(token.command('show'))
@@ -127,12 +136,23 @@ function addToken(program: Command) {
 function addOperator(program: Command) {
   const operator = program.command('operator').description('create and revoke operator tokens')
   const create = signed(operator.command('create'))
-    .description('create an operator token, offline, with the owner key of a cluster')
+    .description(
+      'create the token and the context of an operator or a program, offline, with the owner key of a cluster',
+    )
     .requiredOption('--cluster <name>', 'cluster that the token is for')
-    .requiredOption('--role <role>', 'viewer, operator or owner')
+    .requiredOption('--role <role>', 'client (only the API of the nodes), viewer, operator or owner')
     .requiredOption('--name <text>', 'person or program that uses the token; the event log shows this name')
     .requiredOption('--expires <when>', 'period such as 30d, or a time such as 2026-11-30T02:00:00Z')
-    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
+    .requiredOption(
+      '--out <file>',
+      'new file for the token, such as NAME.token; the context is written beside it, as NAME.context.json',
+    )
+    .option(
+      '--url <address>',
+      'for the context: API address of a node; repeat it for more (default: those of the founding)',
+      collect,
+    )
+    .option('--authority-url <url>', 'for the context: address of the control plane (default: that of the founding)')
     .option('--json', 'print one JSON object')
   create.action(lazy(async () => (await import('./operator-create.ts')).operatorCreate))
   revoking(operator.command('revoke'))
@@ -150,7 +170,7 @@ function addOwner(program: Command) {
     .option('--new-signer-command <command>', signerHelp('--new-owner-key'))
     .option('--new-public-key <key>', 'with --new-signer-command: its public key, or a PEM file with it')
     .description(
-      'replace the key --owner-key; both keys are valid until --window ends; after a crash, run the same command again',
+      'replace the key --owner-key, at once on the ledger; for all else both keys are valid until --window ends; after a crash, run the same command again',
     )
     .requiredOption('--cluster <name>', 'cluster of this owner')
     .option('--new-owner-key <file>', 'new key, a file written by `baton key create --passphrase`')
@@ -163,13 +183,10 @@ function addOwner(program: Command) {
       '--out <file>',
       'file that later commands need as --owner-changes; an existing file is extended. Offline: a new file for `baton node send`',
     )
-    .option(
-      '--minter-out <file>',
-      'also write a transaction for `baton submit` that makes the new key the minter in place of the old one',
-    )
+    .option('--url <address>', LEDGER_URL_HELP, collect)
     .option(
       '--minter-until <height>',
-      'last height of that transaction, at most 100,000 ahead; needed where transactions of format 1 are refused',
+      'offline: last height at which the ledger takes the change, at most 100,000 ahead; needed where transactions of format 1 are refused',
       wholeNumber,
     )
     .option('--dry-run', 'show what would be done, and change nothing')

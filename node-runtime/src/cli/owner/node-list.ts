@@ -3,16 +3,18 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
-import { type AdmittedNode, IdentityClient, type ListedNode } from '../../setup/identity/identity-client.ts'
+import type { AdmittedNode, ListedNode } from '../../setup/identity/identity-client.ts'
 import { askNotices } from '../../setup/identity/known-notices.ts'
 import { namesWarning } from '../../setup/identity/names-left.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
+import { registryReader } from './own-cluster.ts'
 
 /** @throws BatonError GENESIS_INVALID, UNREACHABLE, and errors of the authority */
-export async function nodeList({ genesis: file, authorityUrl, cluster, json }: Options['node']['list']): Promise<void> {
+export async function nodeList(options: Options['node']['list']): Promise<void> {
+  const { genesis: file, authorityUrl, cluster, json } = options
   const genesis = loadGenesis(file)
-  const client = new IdentityClient(authorityUrl, genesis.network)
+  const client = registryReader(authorityUrl, genesis, options)
   const { trust } = await askNotices(client, genesis)
   const wanted = presentIn(newestSet(trust.members)).filter((each) => cluster === undefined || each.cluster === cluster)
   const listed = await Promise.all(wanted.map((each) => client.allNodes(each.cluster)))

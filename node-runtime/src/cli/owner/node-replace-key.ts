@@ -49,7 +49,7 @@ export async function nodeReplaceKey(name: string, options: Options['node']['rep
   }
   const notice = { kind: 'memberKey', payload } as const
   const may = await mayEnd(options, async () => {
-    const listed = authorityUrl === undefined ? null : await nodesAt(authorityUrl, genesis, cluster)
+    const listed = await nodesAt(options, genesis, cluster)
     return { cluster, ends: whatEnds(notice, listed) }
   })
   if (!may) return

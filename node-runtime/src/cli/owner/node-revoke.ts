@@ -3,10 +3,10 @@ import type { ClusterId, NodeId, PublicKey } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Revocation } from '@baton/shared/formats/statements/types'
 import { peekCertificate } from '@baton/shared/trust/certificate-chain'
-import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { readStatements } from '../../setup/identity/statements-file.ts'
 import type { Options } from './commands.ts'
 import { revoke } from './notices/revoke.ts'
+import { registryReader } from './own-cluster.ts'
 
 /** @throws BatonError UNKNOWN_NODE, and what `revoke` throws */
 export async function nodeRevoke(node: string | undefined, options: Options['node']['revoke']): Promise<void> {
@@ -16,7 +16,7 @@ export async function nodeRevoke(node: string | undefined, options: Options['nod
 async function findSubject(
   node: string | undefined,
   options: Options['node']['revoke'],
-  { network }: Genesis,
+  genesis: Genesis,
 ): Promise<Revocation['subject']> {
   const { joinToken: token, certificate, cluster, authorityUrl } = options
   if ((node === undefined) === (token === undefined)) {
@@ -37,7 +37,7 @@ async function findSubject(
       'without --authority-url, give the public key of the node with --key, or its certificate with --certificate: `baton node list` shows the key',
     )
   }
-  const { nodes, neverStarted } = await new IdentityClient(authorityUrl, network).allNodes(cluster as ClusterId)
+  const { nodes, neverStarted } = await registryReader(authorityUrl, genesis, options).allNodes(cluster as ClusterId)
   const listed = [...nodes, ...neverStarted].find((each) => each.node === name)
   if (listed !== undefined) return { kind: 'node', node: name, key: listed.key }
   throw new BatonError('UNKNOWN_NODE', `cluster ${cluster} has no node ${name}`, {

@@ -1,5 +1,6 @@
 /** `baton node send`: sends notices that an owner has signed on an offline machine to the control plane (ID1, ID8). */
 
+import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Jws } from '@baton/shared/base/ids'
 import type { Result } from '@baton/shared/base/result'
@@ -18,14 +19,18 @@ import { readStatements } from '../../setup/identity/statements-file.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
 import { type Ending, mayEnd } from './notices/final.ts'
+import { nodesAt } from './notices/owner-notice.ts'
 import { whatEnds } from './notices/what-ends.ts'
+import { rotateOnLedger, TRANSACTION_MARK } from './rotate-on-ledger.ts'
 
 /**
  * Sends one statement per line, in order: a new owner key comes before the statements that it signs. Repeats are idempotent.
  * @throws BatonError CONFIG_UNREADABLE, BAD_REQUEST, STATEMENT_INVALID, UNREACHABLE, STORAGE_FAILED
  */
 export async function noticeSend(file: string, options: Options['node']['send']): Promise<void> {
-  const statements = linesOf(file)
+  const lines = linesOf(file)
+  const marked = lines.find((line) => line.startsWith(TRANSACTION_MARK))
+  const statements = lines.filter((line) => line !== marked)
   const { out, json } = options
   const rotation = statements.find(isRotation)
   if (rotation !== undefined && out === undefined) {
@@ -35,7 +40,8 @@ export async function noticeSend(file: string, options: Options['node']['send'])
   }
   const genesis = loadGenesis(options.genesis)
   const client = new IdentityClient(options.authorityUrl, genesis.network)
-  if (!(await mayEnd(options, () => endings(client, genesis, file, statements)))) return
+  if (!(await mayEnd(options, () => endings(client, genesis, file, statements, options)))) return
+  const missing = rotation === undefined ? null : await onLedger(rotation)
   for (const statement of statements) {
     // The key that signed this line may have been introduced by the previous line.
     const { trust } = await askNotices(client, genesis)
@@ -49,6 +55,15 @@ export async function noticeSend(file: string, options: Options['node']['send'])
   if (!read.ok) throw new BatonError(read.code, read.why)
   const recorded = await keepRecorded(out, genesis, client, read.payload.cluster)
   if (!json) print(`${recorded} written: pass it as --owner-changes to commands that sign with the new key`)
+  if (missing !== null) throw missing
+
+  /** This comes first, because the tokens of the context may end with the old key. */
+  async function onLedger(statement: Jws): Promise<BatonError | null> {
+    const { trust } = await askNotices(client, genesis)
+    const { payload } = await verifiedIn(file, trust, statement)
+    const transaction = async () => (marked === undefined ? null : fromBase64Url(marked.slice(TRANSACTION_MARK.length)))
+    return rotateOnLedger({ genesis, trust, rotation: payload as OwnerRotation, transaction }, options)
+  }
 }
 
 /** What all lines together end. Sends nothing. */
@@ -57,6 +72,7 @@ async function endings(
   genesis: Genesis,
   file: string,
   statements: readonly Jws[],
+  options: Options['node']['send'],
 ): Promise<Ending> {
   const known = await askNotices(client, genesis)
   const ends: string[] = []
@@ -70,7 +86,7 @@ async function endings(
     const { cluster } = final.payload
     clusters.push(cluster)
     if (known.statements.includes(statement)) ends.push(`already sent: ${final.kind} of the owner of ${cluster}`)
-    else ends.push(...whatEnds(final, await client.allNodes(cluster)))
+    else ends.push(...whatEnds(final, await nodesAt(options, genesis, cluster)))
   }
   return { cluster: clusters[0]!, ends }
 }

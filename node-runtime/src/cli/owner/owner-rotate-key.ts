@@ -1,8 +1,7 @@
 /** `baton owner rotate-key` (ID1): the owner of a cluster replaces its key. Both keys are valid until the window ends. */
 
-import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Height, Jws, NodeId } from '@baton/shared/base/ids'
@@ -11,13 +10,16 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { OwnerRotation } from '@baton/shared/formats/statements/types'
 import { type SignBytes, signStatementWith } from '@baton/shared/trust/statements'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { transactionFor } from '../../client/chain-facts.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
+import { signAccessToken } from '../../setup/identity/access-token.ts'
 import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import { signingKeyOf } from '../../setup/identity/key-options.ts'
 import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
-import { minterLine, type Validity } from '../../setup/identity/minter-transaction.ts'
+import { minterTransaction, type Validity } from '../../setup/identity/minter-transaction.ts'
 import { alreadyRecorded, isSaidBy, newRotation, signedAnew } from '../../setup/identity/owner-rotation.ts'
 import { countingOwnerKeys, ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { keepRecorded } from '../../setup/identity/recorded-rotations.ts'
@@ -26,6 +28,8 @@ import { printTime } from '../duration.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import { genesisOption } from '../next-step.ts'
 import type { Options } from './commands.ts'
+import { ownerOf } from './own-cluster.ts'
+import { rotateOnLedger, TRANSACTION_MARK } from './rotate-on-ledger.ts'
 
 type RotateOptions = Options['owner']['rotateKey']
 
@@ -43,7 +47,7 @@ interface Plan {
  * @throws BatonError BAD_REQUEST, IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED, STATEMENT_INVALID, CONFIG_INVALID, UNREACHABLE, STORAGE_FAILED
  */
 export async function ownerRotateKey(options: RotateOptions): Promise<void> {
-  const { authorityUrl, out, minterOut, window } = options
+  const { authorityUrl, out, window } = options
   const genesis = loadGenesis(options.genesis)
   const cluster = options.cluster as ClusterId
   const client = authorityUrl === undefined ? null : new IdentityClient(authorityUrl, genesis.network)
@@ -54,28 +58,46 @@ export async function ownerRotateKey(options: RotateOptions): Promise<void> {
   const [oldSign, next] = [await ownerSigner(options), await openNewKey(options)]
   const newSign: SignBytes = (message) => signWith(next, message)
   const again = statements.filter((statement) => isSaidBy(cluster, statement))
-  const nodes = client === null ? [] : await nodesOf(client, cluster)
   const finished = client === null ? null : alreadyRecorded(trust, cluster, next.publicKey, statements)
   const rotation = finished ?? (await newRotation(trust, { cluster, window }, next.publicKey, oldSign))
+  // The old key may have ended since an earlier run.
+  const asOwner = (audience: 'api' | 'registry') =>
+    signAccessToken(genesis, { cluster, name: 'owner', audience }, finished === null ? oldSign : newSign)
+  const reader = { sign: () => asOwner('registry') }
+  const nodes =
+    authorityUrl === undefined ? [] : await nodesOf(new IdentityClient(authorityUrl, genesis.network, reader), cluster)
   const plan: Plan = { rotation, recorded: finished !== null, again, nodes }
-  const minter =
-    minterOut === undefined
-      ? null
-      : await minterFile(minterOut, rotation, oldSign, validityOf(genesis, options.minterUntil))
+  const offline =
+    client === null ? await minterTransaction(rotation, oldSign, validityOf(genesis, options.minterUntil)) : null
   if (options.dryRun === true) return tell(options, plan, 'dry run: nothing was sent and nothing was written')
   const signed =
     finished === null ? [await signStatementWith('ownerRotation', rotation, oldSign, trust.members.genesis)] : []
   for (const statement of again) signed.push(await signedAnew(statement, newSign))
   if (client === null) {
-    if (minter !== null) keepMinter(minter)
     const file = resolve(out)
-    writeNewFile(file, `${signed.join('\n')}\n`)
+    writeNewFile(file, `${[...signed, TRANSACTION_MARK + toBase64Url(offline!)].join('\n')}\n`)
     return tell(options, plan, `signed; ${file} written, nothing sent`)
   }
+  const transaction = async (nodes: BatonClient) => {
+    // After rotations that left the ledger out, the key that acts there is an earlier one.
+    const { key: from } = await ownerOf(trust, oldSign)
+    const facts = await nodes.chainFacts()
+    const validity =
+      facts.rules === 1
+        ? null
+        : (transactionFor(facts, from, [{ kind: 'replace-minter', to: rotation.to }]) as Validity)
+    return minterTransaction(
+      { ...rotation, from },
+      oldSign,
+      validity && { genesis: validity.genesis, until: validity.until },
+    )
+  }
+  const wanted = { genesis, trust, rotation, transaction, apiToken: await asOwner('api') }
+  const missing = await rotateOnLedger(wanted, { authorityUrl: authorityUrl!, url: options.url })
   for (const statement of signed) await client.notice(statement)
   const file = await keepRecorded(out, genesis, client, cluster)
-  if (minter !== null) keepMinter(minter)
-  tell(options, plan, `recorded; ${file} written`)
+  if (missing !== null) throw missing
+  tell(options, plan, `recorded, and the old key has no rights on the ledger; ${file} written`)
 }
 
 async function nodesOf(client: IdentityClient, cluster: ClusterId): Promise<readonly NodeId[]> {
@@ -83,35 +105,14 @@ async function nodesOf(client: IdentityClient, cluster: ClusterId): Promise<read
   return [...nodes, ...neverStarted].filter(({ revoked }) => !revoked).map(({ node }) => node)
 }
 
-interface MinterFile {
-  readonly file: string
-  readonly line: string
-  readonly isThere: boolean
-}
-
-/** Prepares the file without writing it, so that a conflict is found before anything is sent. @throws BatonError BAD_REQUEST, IDENTITY_INVALID */
-async function minterFile(
-  path: string,
-  rotation: OwnerRotation,
-  sign: SignBytes,
-  validity: Validity | null,
-): Promise<MinterFile> {
-  const [file, line] = [resolve(path), await minterLine(rotation, sign, validity)]
-  const isThere = existsSync(file)
-  if (isThere && readFileSync(file, 'utf8') !== line) {
-    throw new BatonError('BAD_REQUEST', `--minter-out ${file} exists and contains a different transaction`, {
-      remedy: 'name a file that does not exist',
-    })
-  }
-  return { file, line, isThere }
-}
-
+/** An offline machine does not know the height of the chain. @throws BatonError BAD_REQUEST */
 function validityOf(genesis: Genesis, until: number | undefined): Validity | null {
-  return until === undefined ? null : { genesis: genesisHash(sha256, genesis), until: until as Height }
-}
-
-function keepMinter({ file, line, isThere }: MinterFile): void {
-  if (!isThere) writeNewFile(file, line)
+  if (until !== undefined) return { genesis: genesisHash(sha256, genesis), until: until as Height }
+  if (genesis.settings?.['format-1'] !== 0) return null
+  throw new BatonError('BAD_REQUEST', 'the ledger takes the new key only with a last height: nothing was signed', {
+    remedy:
+      'give --minter-until: the height that `baton status` shows, plus 90000. With --authority-url, the command finds it',
+  })
 }
 
 /** The key signs once for a trial: a rotation to a key that cannot sign would lock the owner out for good. */
@@ -126,13 +127,12 @@ async function openNewKey({ newOwnerKey, newSignerCommand, newPublicKey }: Rotat
 
 function tell(options: RotateOptions, plan: Plan, outcome: string): void {
   const { rotation, recorded, again, nodes } = plan
-  const { out, minterOut, dryRun = false, authorityUrl } = options
+  const { out, dryRun = false, authorityUrl } = options
   printTime('--window', 'the old key is valid until', rotation.until, options)
   if (options.json) {
     printJson({
       ...rotation,
       out: resolve(out),
-      minterOut: minterOut === undefined ? null : resolve(minterOut),
       dryRun,
       offline: authorityUrl === undefined,
       recordedBefore: recorded,
@@ -150,7 +150,7 @@ function tell(options: RotateOptions, plan: Plan, outcome: string): void {
 
 /** @param end of the window, as text */
 function nextSteps(options: RotateOptions, nodes: readonly NodeId[], end: string) {
-  const { authorityUrl, minterOut, newOwnerKey } = options
+  const { authorityUrl, newOwnerKey } = options
   const out = shellWord(options.out)
   const newKey = newOwnerKey === undefined ? '--signer-command NEW-COMMAND' : `--owner-key ${shellWord(newOwnerKey)}`
   const changes = authorityUrl === undefined ? 'CHANGES' : out
@@ -159,11 +159,8 @@ function nextSteps(options: RotateOptions, nodes: readonly NodeId[], end: string
   return [
     `Next, before ${end}:`,
     ...(authorityUrl === undefined ? [send] : []),
-    `  for each of ${nodes.join(', ') || 'its nodes'}: ${certify}, then baton key install on its host`,
-    `  create new operator tokens and join tokens with: ${newKey} --owner-changes ${changes}`,
-    minterOut === undefined
-      ? '  built-in ledger: the old key remains the minter, and only it signs changes of the members; to change that, repeat this command with --minter-out FILE'
-      : `  built-in ledger: baton submit ${shellWord(minterOut)} --url NODE makes the new key the minter in place of the old one`,
-    `  keep ${changes} with genesis.json; destroy the old key after ${end}`,
+    `  create new tokens and contexts for operators and programs, with: ${newKey} --owner-changes ${changes}`,
+    `  then for each of ${nodes.join(', ') || 'its nodes'}: ${certify}, then baton key install on its host`,
+    `  keep ${changes} with genesis.json; destroy the old key after ${end}${authorityUrl === undefined ? ', if `baton node send` has succeeded' : ''}`,
   ]
 }

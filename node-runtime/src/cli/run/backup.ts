@@ -1,7 +1,7 @@
 /** `baton backup` (BK1): copies the data of a node, whether it runs or not. */
 
 import { randomUUID } from 'node:crypto'
-import { rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
@@ -37,7 +37,10 @@ type BackupOptions = Options['backup']
 /** @throws BatonError BAD_REQUEST, PROOF_INVALID, and as `takeBackup` and `verifyFolder` */
 export async function backup(data: string | undefined, options: BackupOptions): Promise<void> {
   const { json, keep } = options
-  const config = nodeOf(data, options.config)
+  const config = nodeOf(
+    data,
+    options.config ?? (data === undefined && existsSync('baton.toml') ? 'baton.toml' : undefined),
+  )
   const { dataFolder, genesisFile, engine, genesis } = config
   const isPipe = options.out === '-'
   const isVerified = isPipe || keep !== undefined

@@ -16,7 +16,7 @@ const ANSWER_MS = 5_000
 
 /** EL13. @throws BatonError CANNOT_STOP, UNREACHABLE, PROTOCOL_VERSION, BAD_REQUEST */
 export async function canStop({ url, wait = 0, look = false, json = false }: Options['canStop']): Promise<void> {
-  const { urls } = startOf(url === undefined ? undefined : [url])
+  const { urls } = startOf(url === undefined ? undefined : [url], process.env, undefined, true)
   if (urls.length !== 1) {
     throw new BatonError('BAD_REQUEST', `it is not clear which node is to stop: ${urls.join(', ')}`, {
       remedy: 'name one with --url',

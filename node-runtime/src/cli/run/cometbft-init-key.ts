@@ -22,7 +22,10 @@ export interface InitKey {
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID */
 export async function keyForInit(old: Home, options: Options['cometbft']['init']): Promise<InitKey> {
-  const { key: file, shares, hsm, hosts } = options
+  const { key: file, wholeKey = false, hsm, hosts } = options
+  if (wholeKey && (options.shares === true || hsm !== undefined))
+    throw refuse('--whole-key puts the key on every host', 'leave it out, or leave out --shares and --hsm')
+  const shares = options.shares ?? (!wholeKey && hsm === undefined && hosts.length >= HOLDERS_LEAST)
   if (shares !== true && hsm === undefined) {
     const text = file === undefined ? ownKeyIn(old) : wholeKeyIn(file)
     const { address } = validatorKeyOf(text, file ?? old.keyFile)

@@ -18,15 +18,14 @@ import { statusOf } from '../../daemon/engines/cometbft/rpc.ts'
 import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
 import { VALIDATOR_HISTORY } from '../../operator/network/config-text.ts'
 import { createNetwork, type NetworkFiles } from '../../operator/network/init.ts'
+import { CONTEXT_FILE } from '../../operator/network/new-context.ts'
 import { UNATTENDED_MS } from '../../operator/network/node-folder.ts'
 import { type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
-import { authorityUrlOf } from '../../platform/http/authority-url.ts'
+import { newAuthorityUrlOf } from '../../platform/http/authority-url.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { outOfReach } from '../../platform/program/unit-reach.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
-import { signOperatorToken } from '../../setup/identity/operator-token.ts'
-import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import {
   checkTrusted,
   daemonApart,
@@ -69,7 +68,7 @@ interface Written {
 export async function cometbftInit(named: string, options: CometbftInitOptions): Promise<void> {
   const { hosts, daemons } = layoutOf(options)
   const isApart = options.daemons !== undefined
-  const authorityUrl = options.authorityUrl === undefined ? null : authorityUrlOf(options.authorityUrl)
+  const authorityUrl = options.authorityUrl === undefined ? null : newAuthorityUrlOf(options.authorityUrl)
   if (authorityUrl === null && hosts.length < OWN_ARBITER_FROM) {
     throw new BatonError('BAD_REQUEST', `${hosts.length} hosts cannot decide by a majority which of them votes`, {
       remedy: 'name a third host, or a control plane with --authority-url',
@@ -91,7 +90,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
   const engineOf = (node: string) => {
     const { peer } = daemons.find(({ name }) => name === node)!
     const daemon = chain === null ? { program } : { ...wayTo(peer), chain }
-    return { kind: 'cometbft', ...daemon, ...ENGINE_FILES, ...key.settings, awaitAdoption: true }
+    return { kind: 'cometbft', ...daemon, ...ENGINE_FILES, ...key.settings }
   }
   const now = Date.now()
   const files = await createNetwork({
@@ -118,10 +117,13 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
         ? []
         : [{ path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key.text, secret: true }]),
     ],
+    // The tokens end with the certificates, so that the alert about those covers them too.
+    tokensMs: UNATTENDED_MS,
     now,
   })
   const validUntil = now + UNATTENDED_MS
-  const tokenId = await writeToken(files, now, validUntil)
+  const { tokenId = '', operatorToken } = files.context.clusters[0]!
+  writeNewFiles(join(files.folder, 'owners'), [{ path: TOKEN, content: `${operatorToken}\n`, secret: true }])
   const { folder } = files.nodes[0]!
   const warnings = [
     ...key.warnings,
@@ -134,6 +136,7 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
   printJson({
     folder: files.folder,
     token: join(files.folder, 'owners', TOKEN),
+    context: files.contextFile,
     tokenId,
     address: key.address,
     nodes: files.nodes.map(({ node, configFile, peerAddress, apiAddress }, at) => {
@@ -180,26 +183,6 @@ function filesOfHome({ files }: NewHome, { name, isApart }: NewNode, program: st
   return [...[...files, unit].map(within(join(DAEMONS, name))), ...settings.map(inNode)]
 }
 
-/**
- * Writes an operator token. It expires together with the node certificates, so their expiry alert covers the token too.
- * @returns the token's id
- */
-async function writeToken(
-  { folder, genesis, owners }: NetworkFiles,
-  issuedAt: number,
-  expiresAt: number,
-): Promise<string> {
-  const asked = { cluster: CLUSTER, name: 'operator', role: 'operator', issuedAt, expiresAt } as const
-  const { token, payload } = await signOperatorToken(
-    genesis,
-    asked,
-    await ownerSigner({ ownerKey: owners[0]!.keyFile }),
-    undefined,
-  )
-  writeNewFiles(join(folder, 'owners'), [{ path: TOKEN, content: `${token}\n`, secret: true }])
-  return payload.id
-}
-
 function nextSteps({
   files,
   homes,
@@ -220,7 +203,8 @@ function nextSteps({
     application === null ? [] : `${nodes[at]!.node} at ${application}`,
   )
   const config = `--config /var/lib/baton/${first.node}/baton.toml`
-  const switchover = `baton switchover ${CLUSTER} --to ${first.node} --authority-url ${shellWord(authorityUrl ?? `http://${first.apiAddress}`)} --token ${inFolder(`owners/${TOKEN}`)}`
+  const withContext = `BATON_CONTEXT=${inFolder(CONTEXT_FILE)}`
+  const switchover = `${withContext} baton switchover ${CLUSTER} --to ${first.node}`
   const adoption =
     isApart || old.signer !== ''
       ? [
@@ -245,9 +229,9 @@ function nextSteps({
     key.kind === 'hsm' &&
       'On each host, write the PIN into the file that pin-source names, with mode 0600 and the owner baton, and test the HSM as the user baton:\n  baton config check /var/lib/baton/NODE/baton.toml',
     'Start each node as its baton.service says. With the deb or rpm:\n  systemctl enable --now baton',
-    `Wait until this reports no engine-behind. It says NOT ADOPTED while the old signer votes.\n  baton status --url ${first.apiAddress}`,
+    `Wait until this reports no engine-behind. It says NOT ADOPTED while the old signer votes.\n  ${withContext} baton status`,
     ...adoption,
-    `Give ${folder}/owners/${TOKEN} to those on call. Keep ${folder}/owners/${authorityUrl === null ? ` and ${folder}/authority/` : ''} offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
+    `Give ${folder}/${CONTEXT_FILE} to those on call. Keep ${folder}/owners/${authorityUrl === null ? ` and ${folder}/authority/` : ''} offline, and delete ${folder}/nodes/${isApart ? ` and ${folder}/${DAEMONS}/` : ''}.`,
   ].filter((step) => step !== false)
   const rows = nodes.map(({ node, peerAddress }, at) => [node, peerAddress, homes[at]!.id])
   return [

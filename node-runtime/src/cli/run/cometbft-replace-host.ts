@@ -13,6 +13,7 @@ import { homeAt } from '../../daemon/engines/cometbft/home.ts'
 import { ENGINE_FILES } from '../../daemon/engines/cometbft/kind.ts'
 import { CONFIG_PATH, homeInPlaceOf } from '../../daemon/engines/cometbft/new-home.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
+import { TOKENS_FILE } from '../../operator/network/config-text.ts'
 import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE } from '../../operator/network/node-folder.ts'
 import { DATA_FOLDER, siblingConfigText } from '../../operator/network/sibling-config.ts'
 import { type NewFile, writeNewFiles, writeNewFolder } from '../../platform/files/write-files.ts'
@@ -70,6 +71,7 @@ export async function replaceHost(name: string, options: ReplaceOptions): Promis
   const addresses = nodeAddressesOn(host)
   const priority = names.length - names.indexOf(node)
   const config = siblingConfigText(sibling, { node, site, priority, addresses, engine: engine.settings })
+  const { tokens } = sibling.api.files
   await writeNewFolder(folder, async (path) => {
     writeNewFiles(path, [
       { path: CONFIG_FILE, content: config },
@@ -77,6 +79,7 @@ export async function replaceHost(name: string, options: ReplaceOptions): Promis
       { path: 'genesis.json', copyOf: sibling.genesisFile },
       { path: KEY_FILE, content: await exportPrivateJwk(keys), secret: true },
       { path: CERTIFICATE_FILE, content: certificate },
+      ...(tokens === undefined ? [] : [{ ...TOKENS_FILE, content: readText(tokens) }]),
       ...engine.files.map((file) => ({ ...file, path: join(ENGINE_FILES.home, file.path) })),
     ])
     await keepNotices(genesis, join(path, DATA_FOLDER), [...known.statements, ...announcements])
@@ -131,7 +134,7 @@ function newEngine({ engine, peers, advertise }: Sibling, node: NodeId, host: Ad
 
 /** Without a majority beside the named node, a mistyped name would take the key of a node that the cluster still needs. */
 async function askRemaining(
-  { genesis, cluster, peers, advertise }: Sibling,
+  { genesis, cluster, peers, advertise, api }: Sibling,
   lost: NodeId,
   size: number,
   typed?: readonly string[],
@@ -139,7 +142,10 @@ async function askRemaining(
   const others = peers.filter((peer) => peer.cluster === cluster && peer.node !== lost)
   const asked = [
     ...new Set(
-      typed ?? [advertise.api, ...others.map(({ address }) => nodeAddressesOn(parseAddress(address)!).advertise.api)],
+      typed ??
+        [advertise.api, ...others.map(({ address }) => nodeAddressesOn(parseAddress(address)!).advertise.api)].map(
+          (address) => (api.files.certificate === undefined ? address : `https://${address}`),
+        ),
     ),
   ]
   const answers = await Promise.allSettled(

@@ -65,15 +65,23 @@ function addCanStop(program: Command) {
   return command
 }
 
-function addConfig(program: Command): void {
-  program
-    .command('config')
-    .description('check the configuration of a node')
+function addConfig(program: Command) {
+  const config = program.command('config').description('check the configuration of a node, or close its API')
+  const file = ['[file]', 'the TOML file of a node', 'baton.toml'] as const
+  config
     .command('check')
     .description('check a configuration and the files that it names, and list all problems')
-    .argument('<file>', 'the TOML file of a node')
+    .argument(...file)
     .option('--json', 'print one JSON object')
     .action(lazy(async () => (await import('./config-check.ts')).configCheck))
+  const secure = config
+    .command('secure')
+    .description('give the API of a node TLS and tokens, as a new node has them; it takes effect at the next start')
+    .argument(...file)
+    .option('--authority-url <url>', 'also change the address of the control plane to this one, with https://')
+    .option('--json', 'print one JSON object')
+  secure.action(lazy(async () => (await import('./config-secure.ts')).configSecure))
+  return { secure }
 }
 
 function addKey(program: Command) {
@@ -185,9 +193,13 @@ function addCometbft(program: Command) {
     )
     .option(
       '--key <file>',
-      'for a validator with a remote signer: its priv_validator_key.json, or the softsign key of tmkms; with --shares or --hsm, a file with its public key',
+      'for a validator with a remote signer: its priv_validator_key.json, or the softsign key of tmkms; for shares or an HSM, a file with its public key is enough',
     )
-    .option('--shares', 'put the key on no host: each node gets a share, or a shard of Horcrux, with add-share')
+    .option(
+      '--shares',
+      'put the key on no host: each node gets a share, or a shard of Horcrux, with add-share (default from three hosts on)',
+    )
+    .option('--whole-key', 'put the whole key on every host, in place of shares')
     .option('--hsm <uri>', 'sign with the key in an HSM that this PKCS#11 URI names')
     .option(
       '--daemons <names>',

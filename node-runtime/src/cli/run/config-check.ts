@@ -13,6 +13,7 @@ import { systemClock } from '../../platform/clock.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
 import { memoryBudget } from '../../platform/memory-budget.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { isLoopback } from '../../platform/sockets/address.ts'
 import { nodeFiles } from '../../platform/sockets/open-files.ts'
 import { formatDuration } from '../../platform/text/duration.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -121,13 +122,16 @@ async function checkApplication(config: NodeConfig): Promise<string | null> {
 /** The node may run as another user, and starts also with a certificate that its clients refuse. */
 function hostWarnings(config: NodeConfig): readonly string[] {
   const { dataFolder } = config
-  const { certificate } = config.api.files
+  const certificate = config.api.makesCertificate ? undefined : config.api.files.certificate
   const locked = whyNotWritable(dataFolder)
   const { archive, history } = config
   const keepMs = config.retention?.keepMs ?? Infinity
   const closed = archive && whyNotWritable(archive.folder)
   const late = certificate === undefined ? null : whyOutOfDate(new X509Certificate(readText(certificate)), Date.now())
+  const { files } = config.api
+  const isOpen = !isLoopback(config.listen.api.host) && !(files.certificate && (files.tokens ?? files.clientAuthority))
   return [
+    isOpen ? 'other hosts reach the API, and it lacks TLS or tokens: run baton config secure' : null,
     keepMs < SHORT_KEEP_MS
       ? `history.keep is only ${formatDuration(keepMs)}: "m" means minutes, and six months are "180d"`
       : null,

@@ -37,7 +37,6 @@ export interface ClusterSignerPorts {
   /** The home folder of the CometBFT node. */
   readonly home: string
   readonly dataFolder: string
-  readonly awaitsAdoption?: boolean
   /** Why the engine is not caught up with its chain; null when it is. */
   readonly behind: () => string | null
   readonly isStalled: () => boolean
@@ -57,10 +56,9 @@ export class ClusterSigner {
   #orderSeen: { readonly at: number; readonly last: SignPlace | null } | null = null
 
   constructor(ports: ClusterSignerPorts) {
-    const { state, home, dataFolder, behind, isStalled, now, awaitsAdoption = false } = ports
+    const { state, home, dataFolder, behind, isStalled, now } = ports
     this.#ports = ports
     this.#gate = new SignGate({
-      awaitsAdoption,
       signState: () => signStateOf(state()),
       isTakingOver: () => isTakingOver(state(), now()),
       hasFenced: () => (neverSignsAlone(state()) ? hasFenced(state()) : null),

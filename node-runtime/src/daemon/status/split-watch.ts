@@ -5,6 +5,7 @@ import type { ControlLink } from '@baton/shared/wire/control-link'
 import type { Split } from '@baton/shared/wire/split'
 import { splitAnswerSchema } from '@baton/shared/wire/split-schema'
 import { AuthorityHttp } from '../../platform/http/authority-http.ts'
+import { signAsNode } from '../../setup/identity/access-token.ts'
 import type { Greetings } from '../links/greetings.ts'
 import type { Node } from '../node.ts'
 import { missesSite, whyNoQuorum } from './cut-off.ts'
@@ -34,7 +35,10 @@ const PAUSE_MS = { least: 1_000, quorum: 2_000, site: 30_000 }
 export function watchSplits(node: Node, greetings: Greetings, control: ControlLink): { close(): void } {
   const { config, state, links, clock } = node
   const http = config.authorityUrl === null ? null : new AuthorityHttp(config.authorityUrl, { answerMs: ANSWER_MS })
-  const ask = () => http?.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`)
+  const ask = async () => {
+    const signed = await signAsNode(config.genesis, node.carried.identity!)
+    return http?.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`, { signed })
+  }
   const watch = new SplitWatch({
     missing() {
       if (whyNoQuorum(state(), links()) !== null) return 'quorum'

@@ -11,15 +11,15 @@ export interface Output {
   breakOff(isWorthKeeping: boolean): Promise<string | null>
 }
 
-/** A new file, or standard output. @throws BatonError CONFIG_INVALID when the file exists, STORAGE_FAILED */
-export async function openOutput(path: string | undefined, isSecret = false): Promise<Output> {
+/** A new file with mode 0600, or standard output. @throws BatonError CONFIG_INVALID when the file exists, STORAGE_FAILED */
+export async function openOutput(path: string | undefined): Promise<Output> {
   if (path === undefined) return standardOutput()
   refuseExisting(path)
   const failed = (error: unknown): never => {
     throw notWritten(path, error)
   }
   const output = new PartialOutput(path)
-  const file = await open(output.path, 'wx', isSecret ? 0o600 : 0o666).catch(failed)
+  const file = await open(output.path, 'wx', 0o600).catch(failed)
   let size = 0
   return {
     async write(text) {

@@ -49,7 +49,7 @@ export class Progress implements Journal {
       }
       // Without this, the next entry would be appended to one that a crash has cut off.
       truncateSync(file, end)
-      this.#output = new FlushedFile(openSync(file, 'a'))
+      this.#output = new FlushedFile(openSync(file, 'a', 0o600))
     } catch (error) {
       throw unwritable(file, error)
     }

@@ -94,7 +94,7 @@ const listed = z
   .max(LIMITS.clusters)
   .default([])
 const listedSchema = z.object({ masters: listed, former: listed, running })
-const registrySchema = z.object({ state: z.object({ policy: z.int().optional() }).nullish(), running })
+const registrySchema = z.object({ policy: z.int(), running })
 
 /** Each registry is an object of its own, and so is the directory, which names newcomers and former members. */
 async function objects(
@@ -113,10 +113,10 @@ async function objects(
   const waiting = [...clusters]
   const worker = async () => {
     for (let cluster = waiting.pop(); cluster !== undefined; cluster = waiting.pop()) {
-      const answer = await asked(http.ask(registrySchema, `${base}/clusters/${cluster}`))
+      const answer = await asked(http.ask(registrySchema, `${base}/clusters/${cluster}/health`))
       const problem = problemOf(answer, health)
       if (problem !== null) wrong.push(`${cluster}: ${problem}`)
-      if (answer instanceof BatonError || !answer.state?.policy) unchanged.add(cluster)
+      if (answer instanceof BatonError || answer.policy === 0) unchanged.add(cluster)
     }
   }
   await Promise.all(Array.from({ length: AT_ONCE }, worker))

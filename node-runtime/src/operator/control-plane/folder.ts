@@ -43,11 +43,11 @@ export function controlPlaneUnit(network: string | null): string {
     user: UNIT,
     description: `Baton control plane${isPackaged ? '' : ` of network ${network}`}`,
     needs: isPackaged ? `${folder}/authority.key.json` : undefined,
-    start: `${isPackaged ? '/usr/bin/' : ''}baton control-plane run ${folder} --authority-key ${folder}/authority.key.json --listen 0.0.0.0:8787`,
+    start: `${isPackaged ? '/usr/bin/' : ''}baton control-plane run ${folder} --authority-key ${folder}/authority.key.json`,
     folder,
     first: [
       'Put authority.key.json beside this file.',
-      'The service speaks plain HTTP: put it behind a proxy, or add --certificate and --certificate-key to ExecStart.',
+      'Put its TLS certificate there too, as tls.pem and tls.key. Without them it listens only on loopback, for a proxy on this host.',
     ],
     stop: 'Registries are written before they are answered, so a stop loses nothing.',
   })

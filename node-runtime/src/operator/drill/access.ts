@@ -8,6 +8,7 @@ import { DRILL_MARK } from '@baton/shared/core/mastership/registry/grants/switch
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Overview } from '@baton/shared/insight/overview'
 import type { NodeStatus } from '../../api/node-service.ts'
+import { arbiterTrust } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import { AuthorityClient } from '../../client/authority-client.ts'
 import { BatonClient } from '../../client/baton-client.ts'
@@ -46,7 +47,6 @@ export class Access {
 
   constructor(options: SourcesOptions & { readonly authorityUrl: string }, trusted: Trusted) {
     const { authorityUrl: url, tokens, credentials } = options
-    const ca = credentials.tls?.ca
     this.trusted = trusted
     this.#options = options
     this.#apiToken = new ApiToken(credentials, options.urls)
@@ -54,7 +54,7 @@ export class Access {
     this.#arbiters = new Map(
       tokens.map(({ text: token, operator: { network, cluster } }) => [
         cluster,
-        new AuthorityClient({ url, network, token, ...(ca && { ca }) }),
+        new AuthorityClient({ url, network, token, ...arbiterTrust(url, credentials) }),
       ]),
     )
   }
@@ -140,10 +140,14 @@ export class Access {
   client(urls: readonly string[]): BatonClient {
     const known = this.#clients.get(urls.join())
     if (known !== undefined) return known
-    const { tls } = this.#options.credentials
+    const { tls, clusters, token } = this.#options.credentials
     // The client takes all its addresses for given ones.
-    const [token, ...others] = urls.map((url) => this.#apiToken.for(url))
-    const shown = { ...(tls && { tls }), ...(token !== undefined && !others.includes(undefined) && { token }) }
+    const isMeant = urls.every((url) => this.#apiToken.for(url) === token)
+    const shown = {
+      ...(tls && { tls }),
+      ...(clusters && { clusters }),
+      ...(token !== undefined && isMeant && { token }),
+    }
     const client = new BatonClient({ ...this.trusted, ...shown, urls, connections: 4, attemptMs: NODE_ANSWER_MS })
     this.#clients.set(urls.join(), client)
     return client

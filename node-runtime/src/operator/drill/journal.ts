@@ -22,7 +22,7 @@ const settingsSchema = z.strictObject({
   directory: z.string(),
   authorityUrl: z.string(),
   url: z.array(z.string()),
-  token: z.array(z.string()),
+  token: z.array(z.string()).optional(),
   /** Missing with a signer command. */
   key: z.string().optional(),
   genesis: z.string(),

@@ -19,7 +19,9 @@ import { reasonOf } from '../../platform/files/file-error.ts'
 import { BACKUP_MAX_AGE } from '../../platform/program/systemd-unit.ts'
 import { type Address, formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
+import { genesisTextIn } from '../../setup/config/genesis-file.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
+import { TOKENS_FILE } from '../network/config-text.ts'
 import { CERTIFICATE_FILE, CONFIG_FILE, KEY_FILE } from '../network/node-folder.ts'
 import { bytesOf, claimFolder, FILES_BYTES_MAX, VOLUME_FOLDER } from './workload.ts'
 
@@ -92,7 +94,12 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     return name
   }
   const anywhere = ({ host, port }: Address) => formatAddress({ host: host.includes(':') ? '::' : '0.0.0.0', port })
-  const apiFiles = Object.entries(api.files).map(([key, file]) => [key, take(`api.${key}`, file)])
+  const { certificate, key, ...lists } = api.files
+  const ownFiles = api.makesCertificate || certificate === undefined ? lists : { certificate, key: key!, ...lists }
+  const apiFiles = Object.entries(ownFiles).map(([key, file]) => [key, take(`api.${key}`, file)])
+  // Every pod can reach the API, whatever the node has listened on before.
+  const asksNobody = Object.keys(lists).length === 0
+  if (asksNobody) secretFiles[TOKENS_FILE.path] = Buffer.from(TOKENS_FILE.content)
   const secret = table('alerts').secret as string | undefined
   const { archive, history } = config
   const source = history.from === undefined ? null : history.from === archive?.folder ? 'archive' : 'history'
@@ -113,8 +120,11 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     backup: { maxAge: BACKUP_MAX_AGE, ...table('backup') },
     api: {
       ...table('api'),
+      tls: true,
+      ...(asksNobody && { tokens: TOKENS_FILE.path }),
       ...Object.fromEntries(apiFiles),
-      ...(api.names && { names: [...new Set([...api.names, ...names])] }),
+      // The certificate that the node makes has these names.
+      ...((api.names || !('certificate' in ownFiles)) && { names: [...new Set([...(api.names ?? []), ...names])] }),
     },
     ...(secret !== undefined && {
       alerts: { ...table('alerts'), secret: take('alerts.secret', beside(config, secret)) },
@@ -126,7 +136,7 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
   const isSecret = config.alerts !== null || CREDENTIALS.test(text)
   if (isSecret) secretFiles[CONFIG_FILE] = Buffer.from(text)
   const daemon = engine === null ? null : daemonFiles(node, engine, FILES_BYTES_MAX - bytesOf(secretFiles))
-  const settings = { ...(!isSecret && { [CONFIG_FILE]: text }), 'genesis.json': readText(config.genesisFile) }
+  const settings = { ...(!isSecret && { [CONFIG_FILE]: text }), 'genesis.json': genesisTextIn(config.genesisFile) }
   const modules = moduleFiles(config, FILES_BYTES_MAX - bytesOf(settings))
   return {
     publicFiles: { ...settings, ...modules.files },

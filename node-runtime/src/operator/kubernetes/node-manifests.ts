@@ -61,7 +61,7 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
     ...{ name, labels, site, ...sizes, ...files },
     args: ['run', '--config', file, ...waits],
     ports: { peer: listen.peer.port, [API_PORT]: listen.api.port, ...daemon },
-    checks: checksOf(config),
+    checks: checks(),
     stopSeconds: WAIT_SECONDS + STOP_SECONDS,
     prepare: engine === null ? undefined : ['kubernetes', 'prepare', `${CONFIG_FOLDER}/${ENGINE_SEED}`, ENGINE_HOME],
     apartFrom: clusterLabels(config),
@@ -88,12 +88,10 @@ export function nodeManifests(config: NodeConfig, sizes: NodeSizes, placement: P
       (purpose) => `create the PersistentVolumeClaim ${name}-${purpose}, for the ${purpose} of ${node}`,
     ),
   ]
-  if (api.files.tokens === undefined && api.files.clientAuthority === undefined) {
-    const before = isLoopback(listen.api.host) ? `listens only on ${listen.api.host} now, and ` : ''
+  if (api.files.certificate === undefined || (api.files.tokens ?? api.files.clientAuthority) === undefined)
     notes.push(
-      `the API of ${node} ${before}asks for no token. In Kubernetes every pod can use it: set api.tokens, or apply network-policy.yaml`,
+      `in its pod, the API of ${node} has TLS and asks for a token: give its clients a context (baton operator create)`,
     )
-  }
   if (!isInside && daemonPort !== null) {
     notes.push(
       `port ${daemonPort} of the daemon of ${node} is open only inside Kubernetes, at the Service ${name}. If daemons elsewhere dial it at ${peer.host}, open it to them`,
@@ -166,9 +164,9 @@ export function apiPortOf({ advertise }: NodeConfig): number {
   return parseAddress(advertise.api)!.port
 }
 
-function checksOf({ api }: NodeConfig): object {
+function checks(): object {
   const get = (path: string) => ({
-    httpGet: { path, port: API_PORT, scheme: api.files.certificate === undefined ? 'HTTP' : 'HTTPS' },
+    httpGet: { path, port: API_PORT, scheme: 'HTTPS' },
   })
   // A pod that a probe ends has nothing to wait for.
   const live = { ...get('/live'), timeoutSeconds: 5, terminationGracePeriodSeconds: STOP_SECONDS }

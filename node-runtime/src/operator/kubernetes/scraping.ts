@@ -28,11 +28,12 @@ export function alertRules(namespace: string): Manifest {
 
 /** For the Prometheus Operator: one for each node, since each has a certificate for its own name. */
 export function serviceMonitor(config: NodeConfig, namespace: string): Manifest {
-  const { hasTls, hasTokens, serverName } = accessOf(config)
+  const { hasTokens, serverName } = accessOf(config)
   const endpoint = {
     port: API_PORT,
     path: '/metrics',
-    ...(hasTls && { scheme: 'https', tlsConfig: { serverName, ca: { secret: { name: SECRET, key: KEYS.ca } } } }),
+    scheme: 'https',
+    tlsConfig: { serverName, ca: { secret: { name: SECRET, key: KEYS.ca } } },
     ...(hasTokens && { authorization: { credentials: { name: SECRET, key: KEYS.api } } }),
     // The address of a pod changes with each start.
     relabelings: [
@@ -73,10 +74,11 @@ export function prometheusConfig(
   namespace: string,
 ): object {
   const ofNodes = nodes.map((config) => {
-    const { hasTls, hasTokens, serverName } = accessOf(config)
+    const { hasTokens, serverName } = accessOf(config)
     return {
       job_name: `baton-${config.node}`,
-      ...(hasTls && { scheme: 'https', tls_config: { server_name: serverName, ca_file: `${SECRET}/${KEYS.ca}` } }),
+      scheme: 'https',
+      tls_config: { server_name: serverName, ca_file: `${SECRET}/${KEYS.ca}` },
       ...(hasTokens && { authorization: { credentials_file: `${SECRET}/${KEYS.api}` } }),
       static_configs: [{ targets: [targetOf(config, namespace)], labels: { job: 'baton' } }],
     }
@@ -101,8 +103,7 @@ function targetOf(config: NodeConfig, namespace: string): string {
 
 function accessOf({ api: { files }, advertise }: NodeConfig) {
   return {
-    hasTls: files.certificate !== undefined,
-    hasTokens: files.tokens !== undefined,
+    hasTokens: files.tokens !== undefined || files.clientAuthority === undefined,
     serverName: parseAddress(advertise.api)!.host,
   }
 }

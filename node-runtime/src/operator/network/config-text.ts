@@ -10,6 +10,7 @@ import type { NodeAddresses } from './addresses.ts'
 export interface NodeSettings {
   readonly engine?: EngineTable
   readonly history?: { readonly keep?: string; readonly keepSize?: string; readonly lastCopy?: 'warn' | 'drop' }
+  readonly isApiClosed?: boolean
   readonly logLevel?: LogLevel
   readonly voteJournal?: boolean
   readonly injectFsyncMs?: number
@@ -35,6 +36,17 @@ export interface ConfigTextInput {
   }[]
   readonly links?: Pick<LinksConfig, 'dialOnly' | 'relays'>
   readonly settings: NodeSettings
+}
+
+export const TOKENS_FILE = {
+  path: 'api.tokens',
+  content: '# Further tokens for the API, one a line: NAME TOKEN, or NAME sha256:HEX\n',
+  secret: true,
+} as const
+
+/** Whether other hosts reach the API, so that it gets TLS and asks for tokens. */
+export function isApiClosed({ addresses, settings }: Pick<ConfigTextInput, 'addresses' | 'settings'>): boolean {
+  return settings.isApiClosed ?? !isLoopback(parseAddress(addresses.listen.api)?.host ?? '')
 }
 
 export function configText(input: ConfigTextInput): string {
@@ -71,9 +83,14 @@ export function configText(input: ConfigTextInput): string {
     }),
     '',
     '[api]',
-    ...(isLoopback(parseAddress(listen.api)?.host ?? '')
-      ? []
-      : ['# Recommended, because other hosts reach this port: certificate, key (TLS) and tokens.']),
+    ...(isApiClosed(input)
+      ? [
+          '# The node makes and renews its TLS certificate. To use one of your own, add certificate and key.',
+          setting('tls', true),
+          '# Clients need a token of `baton operator create`, or one from this list.',
+          setting('tokens', TOKENS_FILE.path),
+        ]
+      : []),
     '# More names that clients use for this API, such as that of a proxy. Other names are refused, so that no web page can read it.',
     'names = []',
     ...(authorityUrl === null

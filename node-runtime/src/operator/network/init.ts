@@ -1,4 +1,5 @@
 import { join, resolve } from 'node:path'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, PublicKey, SiteId } from '@baton/shared/base/ids'
@@ -7,12 +8,14 @@ import type { Genesis, GenesisCluster } from '@baton/shared/formats/genesis/gene
 import { signStatement } from '@baton/shared/trust/statements'
 import { type FileToWrite, type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
 import { isWildcard, parseAddress, whyNoAddress } from '../../platform/sockets/address.ts'
+import { type Context, contextText } from '../../setup/config/context.ts'
 import { createX509 } from '../../setup/identity/x509-create.ts'
 import { x509FileOf } from '../../setup/identity/x509-file.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
 import { localAddressOf, SECRETS_FILE, secretsText, type Whereabouts } from '../control-plane/wrangler-config.ts'
 import type { AddressOf } from './addresses.ts'
-import type { NodeSettings } from './config-text.ts'
+import { isApiClosed, type NodeSettings } from './config-text.ts'
+import { apiUrlOf, CONTEXT_FILE, signAccess } from './new-context.ts'
 import {
   type ClusterTerms,
   genesisCluster,
@@ -22,7 +25,7 @@ import {
   newGenesis,
   policyOf,
 } from './new-genesis.ts'
-import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE, publicNodeFiles } from './node-folder.ts'
+import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE, publicNodeFiles, YEAR_MS } from './node-folder.ts'
 import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
 
 export interface NetworkOptions extends NetworkTerms, ClusterTerms, Whereabouts {
@@ -40,6 +43,8 @@ export interface NetworkOptions extends NetworkTerms, ClusterTerms, Whereabouts 
   readonly worker?: string
   /** Written with the others, or not at all. */
   readonly moreFiles?: readonly NewFile[]
+  /** How long the tokens of the context are valid. Default: a year. */
+  readonly tokensMs?: number
   readonly now?: number
 }
 
@@ -48,6 +53,9 @@ export interface NetworkFiles {
   readonly folder: string
   readonly genesis: Genesis
   readonly genesisFile: string
+  /** Secret: it has the tokens of an operator of all clusters. */
+  readonly context: Context
+  readonly contextFile: string
   /** JWK, secret: for the control plane. */
   readonly authorityKeyFile: string
   /** PKCS#8 PEM, secret: each is for one member. */
@@ -85,8 +93,9 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
   const places = await placeNodes(options)
   const clusters = options.clusters.map((plan, at) => keyed(plan, owners[at]!, places, options))
   const createdAt = new Date(now).toISOString()
+  const isOnRealHosts = places.some((place) => isClosed(options, place))
   const genesis = newGenesis(
-    { network: options.network, createdAt, authorityKey: authority.publicKey, clusters },
+    { network: options.network, createdAt, authorityKey: authority.publicKey, clusters, isOnRealHosts },
     options,
   )
   const text = genesisText(genesis)
@@ -99,19 +108,28 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
     ...controlPlane(options, text, keyText),
   ]
   const nodes: NodeFiles[] = []
+  const context: Context = { genesis, authorityUrl: options.authorityUrl ?? undefined, clusters: [] }
   for (const [at, { cluster }] of options.clusters.entries()) {
     const owner = owners[at]!
     files.push({ path: `owners/${cluster}.key.pem`, content: await exportPrivatePem(owner), secret: true })
-    for (const place of places.filter((candidate) => candidate.cluster === cluster)) {
+    const own = places.filter((candidate) => candidate.cluster === cluster)
+    const urls = own.map((place) => apiUrlOf(place.addresses.advertise.api, isClosed(options, place)))
+    const expiresAt = now + (options.tokensMs ?? YEAR_MS)
+    const holder = { cluster, name: 'operator', role: 'operator', issuedAt: now, expiresAt, urls } as const
+    context.clusters.push(await signAccess(genesis, holder, (bytes) => signEd25519(owner.privateKey, bytes)))
+    for (const place of own) {
       files.push(...(await nodeFiles(options, place, places.map(listed), { owner, genesisText: text, now })))
       nodes.push(describeNode(folder, place))
     }
   }
+  files.push({ path: CONTEXT_FILE, content: contextText(context), secret: true })
   writeNewFiles(folder, [...files, ...(options.moreFiles ?? [])])
   return {
     folder,
     genesis,
     genesisFile: join(folder, 'genesis.json'),
+    context,
+    contextFile: join(folder, CONTEXT_FILE),
     authorityKeyFile: join(folder, 'authority/authority.key.json'),
     owners: options.clusters.map(({ cluster }) => ({
       cluster: cluster as ClusterId,
@@ -162,9 +180,10 @@ function keyed(plan: ClusterPlan, owner: KeyPair, places: readonly Place[], term
 
 /** Keeps keys and data out of git. In the folders, because the folder above may have such a file already. */
 const IGNORED = [
+  ['access', '*\n'],
   ['authority', '*\n'],
   ['owners', '*\n'],
-  ['nodes', '*.key.json*\n*.log\n*/data/\n'],
+  ['nodes', '*.key.json*\napi.tokens\n*.log\n*/data/\n'],
 ] as const
 
 function controlPlane(options: NetworkOptions, genesisText: string, keyText: string): FileToWrite[] {
@@ -212,8 +231,8 @@ async function nodeFiles(
   known: readonly ListedPeer[],
   { owner, genesisText, now }: { owner: KeyPair; genesisText: string; now: number },
 ): Promise<FileToWrite[]> {
-  const { network, authorityUrl, settings: given = {}, links: plan = {} } = options
-  const settings = typeof given === 'function' ? given(place.node) : given
+  const { network, authorityUrl, links: plan = {} } = options
+  const settings = settingsOf(options, place)
   const payload = firstCertificate({ ...place, network, key: place.keys.publicKey }, now, authorityUrl !== null)
   const certificate = await signStatement('certificate', payload, owner.privateKey)
   const peers = known.map(({ node, cluster, peerAddress }) => ({
@@ -229,6 +248,14 @@ async function nodeFiles(
     ...publicNodeFiles(genesisText, certificate, { ...place, network, authorityUrl, peers, links, settings }),
   ]
   return files.map((file) => ({ ...file, path: `nodes/${place.node}/${file.path}` }))
+}
+
+function settingsOf({ settings = {} }: Pick<NetworkOptions, 'settings'>, { node }: Place): NodeSettings {
+  return typeof settings === 'function' ? settings(node) : settings
+}
+
+function isClosed(options: NetworkOptions, place: Place): boolean {
+  return isApiClosed({ addresses: place.addresses, settings: settingsOf(options, place) })
 }
 
 function describeNode(folder: string, place: Place): NodeFiles {

@@ -22,17 +22,19 @@ import { askEngineSettings } from '../../daemon/engines/engine-settings.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
+import type { FileToWrite } from '../../platform/files/write-files.ts'
 import { systemdUnit } from '../../platform/program/systemd-unit.ts'
 import { formatAddress, isLoopback } from '../../platform/sockets/address.ts'
 import type { EngineTable } from '../../setup/config/engine-table.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
+import { signAsNode } from '../../setup/identity/access-token.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
 import { IdentityClient, type ListedNode } from '../../setup/identity/identity-client.ts'
 import { readKeyFile } from '../../setup/identity/key-file.ts'
 import { askNotices, keepNotices } from '../../setup/identity/known-notices.ts'
 import { ensureX509File } from '../../setup/identity/x509-file.ts'
 import type { NodeAddresses } from './addresses.ts'
-import { configText, type NodeSettings, VALIDATOR_HISTORY } from './config-text.ts'
+import { configText, isApiClosed, type NodeSettings, TOKENS_FILE, VALIDATOR_HISTORY } from './config-text.ts'
 import { checkMayJoin } from './fixed-arbiter-nodes.ts'
 import { hostOption } from './host-option.ts'
 import { listedPeers } from './listed-peers.ts'
@@ -95,7 +97,9 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   const { usesLeft } = await client.join(cluster, request)
   const tls = { key: await exportPrivatePem(keys), cert: await ensureX509File(certificateFile, certificate, keys) }
   const present = presentClusters(trust).map((each) => each.cluster)
-  const known = (await Promise.all(present.map((each) => client.nodes(each)))).flat()
+  const sign = () => signAsNode(genesis, { keys, certificateJws: certificate })
+  const reader = new IdentityClient(token.authority, network, { sign })
+  const known = (await Promise.all(present.map((each) => reader.nodes(each)))).flat()
   await keepNotices(genesis, joinPath(folder, 'data'), statements)
   const admission = {
     genesis: trust,
@@ -225,7 +229,7 @@ async function ensureCertificate(file: string, wanted: Wanted, now: () => number
 /** Writes only files that do not exist, to keep an operator's changes. */
 function writeConfig(
   folder: string,
-  { addresses, priority, settings }: JoinOptions,
+  { addresses, priority, settings = {} }: JoinOptions,
   {
     genesis,
     token,
@@ -261,15 +265,17 @@ function writeConfig(
     addresses,
     authorityUrl,
     peers,
-    settings: settings ?? {},
+    settings,
   })
-  for (const [name, content] of [
-    ['baton.service', systemdUnit(genesis.network, node)],
+  const files: readonly FileToWrite[] = [
+    { path: 'baton.service', content: systemdUnit(genesis.network, node) },
+    ...(isApiClosed({ addresses, settings }) ? [TOKENS_FILE] : []),
     // Written last: a folder with a configuration is complete.
-    ['baton.toml', config],
-  ] as const) {
-    const file = joinPath(folder, name)
-    if (!existsSync(file)) replaceFile(file, content)
+    { path: 'baton.toml', content: config },
+  ]
+  for (const { path, content, secret } of files) {
+    const file = joinPath(folder, path)
+    if (!existsSync(file)) replaceFile(file, content, secret)
   }
 }
 

@@ -53,11 +53,20 @@ export interface Parties {
   readonly createdAt: string
   readonly authorityKey: PublicKey
   readonly clusters: readonly KeyedCluster[]
+  /** Other hosts reach a node, so the ledger is closed unless the terms open it. */
+  readonly isOnRealHosts: boolean
 }
 
+/** Only admitted keys write, and only transactions that name this genesis. */
+const CLOSED_LEDGER = { 'format-1': 0, 'unknown-keys': 0 } as const
+
 /** @throws BatonError GENESIS_INVALID */
-export function newGenesis({ network, createdAt, authorityKey, clusters }: Parties, terms: NetworkTerms): Genesis {
+export function newGenesis(
+  { network, createdAt, authorityKey, clusters, isOnRealHosts }: Parties,
+  terms: NetworkTerms,
+): Genesis {
   const { rules = KNOWN_RULES } = terms
+  const settings = isOnRealHosts && rules > 1 ? { ...CLOSED_LEDGER, ...terms.ledgerSettings } : terms.ledgerSettings
   const genesis: Genesis = {
     format: 'baton-genesis/1',
     network: network as NetworkId,
@@ -69,7 +78,7 @@ export function newGenesis({ network, createdAt, authorityKey, clusters }: Parti
     heartbeatBlockMs: terms.heartbeatBlockMs ?? 10_000,
     ...(terms.preferredSite === undefined ? {} : { preferredSite: terms.preferredSite as SiteId }),
     ...(terms.audit === undefined ? {} : { audit: terms.audit }),
-    ...(terms.ledgerSettings === undefined ? {} : { settings: terms.ledgerSettings }),
+    ...(settings === undefined ? {} : { settings }),
     clusters: clusters.map(genesisCluster),
   }
   const checked = parseGenesis(genesisText(genesis))

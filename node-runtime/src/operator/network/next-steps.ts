@@ -4,6 +4,7 @@ import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import { SECRETS_FILE } from '../control-plane/wrangler-config.ts'
 import type { NetworkFiles } from './init.ts'
+import { CONTEXT_FILE } from './new-context.ts'
 
 export interface Place {
   /** As the user would type it. */
@@ -40,6 +41,7 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
     `       npx wrangler deploy --secrets-file ../authority/${SECRETS_FILE}`,
     '     or on a host of your own:',
     `       baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
+    ...(isOnThisHost(url) ? [] : ['     with its TLS certificate in that folder, as tls.pem and tls.key.']),
     '     Then check it:',
     `       baton control-plane check ${shellWord(url)} --genesis ${inFolder('genesis.json')}`,
   ]
@@ -56,7 +58,11 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
       `       baton run --config ${inFolder(`nodes/${first.node}/baton.toml`)}`,
       `     ${folder}/nodes/${first.node}/baton.service is a systemd unit for it.`,
     ],
-    ['Check the node:', `       baton status --url ${first.apiAddress}`],
+    [
+      `Check the network. ${folder}/${CONTEXT_FILE} has its addresses, and an operator's tokens for a year: keep it secret.`,
+      `       export BATON_CONTEXT=${inFolder(CONTEXT_FILE)}`,
+      '       baton status',
+    ],
   ]
   return [
     `Network ${genesis.network}: ${genesis.clusters.length} clusters, ${nodes.length} nodes, written to ${folder}/`,

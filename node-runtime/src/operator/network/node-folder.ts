@@ -4,13 +4,13 @@ import type { ClusterId, Jws, NetworkId, NodeId, PublicKey, SiteId, UnixMs } fro
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { FileToWrite } from '../../platform/files/write-files.ts'
 import { systemdUnit } from '../../platform/program/systemd-unit.ts'
-import { type ConfigTextInput, configText } from './config-text.ts'
+import { type ConfigTextInput, configText, isApiClosed, TOKENS_FILE } from './config-text.ts'
 
 export const KEY_FILE = 'node.key.json'
 export const CERTIFICATE_FILE = 'node.certificate.jws'
 export const CONFIG_FILE = 'baton.toml'
 
-const YEAR_MS = 365 * 24 * 60 * 60 * 1_000
+export const YEAR_MS = 365 * 24 * 60 * 60 * 1_000
 /** ID8: how long node and authority may renew a certificate without the owner. */
 export const UNATTENDED_MS = 5 * YEAR_MS
 
@@ -46,6 +46,7 @@ export function publicNodeFiles(genesisText: string, certificate: Jws, config: C
     { path: 'genesis.json', content: genesisText },
     { path: CERTIFICATE_FILE, content: certificate },
     { path: 'baton.service', content: systemdUnit(config.network, config.node) },
+    ...(isApiClosed(config) ? [TOKENS_FILE] : []),
     { path: CONFIG_FILE, content: configText(config) },
   ]
 }

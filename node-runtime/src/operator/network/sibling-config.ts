@@ -6,6 +6,7 @@ import { replaceFolder } from '../../daemon/engines/engine-kind.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import type { NodeAddresses } from './addresses.ts'
+import { TOKENS_FILE } from './config-text.ts'
 import { CERTIFICATE_FILE, KEY_FILE } from './node-folder.ts'
 
 export const DATA_FOLDER = 'data'
@@ -21,6 +22,7 @@ export interface OwnSettings {
 }
 
 interface Written {
+  readonly api?: object
   readonly election?: object
   readonly engine?: object
   readonly peers?: readonly { readonly node: string }[]
@@ -47,6 +49,7 @@ export function siblingConfigText(
     key: KEY_FILE,
     certificate: CERTIFICATE_FILE,
     ...addresses,
+    ...(sibling.api.files.tokens !== undefined && { api: { ...written.api, tokens: TOKENS_FILE.path } }),
     election: { ...written.election, priority, noFailover: undefined },
     engine: { ...written.engine, ...engine },
     peers: [{ node: sibling.node, cluster, address: advertise.peer }, ...others],

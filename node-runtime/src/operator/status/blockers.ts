@@ -16,9 +16,9 @@ import { LOCK_FILE } from '../../platform/files/folder-lock.ts'
 import { openFilesOf, processIds } from '../../platform/program/process-of.ts'
 import { parseAddress } from '../../platform/sockets/address.ts'
 import { oneLine } from '../../platform/text/inert.ts'
+import type { OwnNode } from '../../setup/config/own-node.ts'
 import type { LocatedProblem } from '../../setup/config/problems.ts'
 import { laterCertificateFile, peekFile } from '../../setup/identity/identity-files.ts'
-import type { OwnNode } from './own-node.ts'
 
 /** With less, SQLite may be unable to open its journal. */
 const START_BYTES = 4_000_000

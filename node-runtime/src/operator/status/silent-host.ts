@@ -1,23 +1,25 @@
-/** What a survey needs only when a node of its own host is silent or alone. It is many times the rest of `baton status`, so it is a bundle of its own. */
-import { BatonClient } from '../../client/baton-client.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
 import { readSeenPeers } from '../../daemon/status/seen-peers.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import { readGenesis } from '../../setup/config/genesis-file.ts'
+import type { OwnNode } from '../../setup/config/own-node.ts'
+import { masterAddresses } from './ask-control-plane.ts'
 import { blockersOf, hasProcess } from './blockers.ts'
-import type { OwnNode } from './own-node.ts'
 import type { Found, Surveyed } from './survey.ts'
 
 export { nameLookups } from '../../platform/program/name-lookups.ts'
+export { askControlPlane } from './ask-control-plane.ts'
 
-const SEARCH_MS = 2_000
 const PROBE_MS = 500
 const GUESSES_MAX = 16
 const PORT_MAX = 65_535
 
 /** The masters that the control plane knows. Without it, the peers of this host's nodes. */
 export async function addressesElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {
-  const masters = await mastersOf(own[0]!)
+  const [{ genesisFile, authorityUrl }] = own as [OwnNode]
+  const genesis = readGenesis(genesisFile)
+  const masters =
+    genesis.ok && authorityUrl !== null ? await masterAddresses(authorityUrl, { genesis: genesis.value }) : []
   return masters.length > 0 ? masters : [...new Set([...own.flatMap(seenApis), ...own.flatMap(likelyApis)])]
 }
 
@@ -40,23 +42,6 @@ function likelyApis({ listens, peers }: OwnNode): readonly string[] {
       ...(hasNextPort && port < PORT_MAX ? [formatAddress({ host, port: port + 1 })] : []),
     ])
   return [...new Set(guesses)].slice(0, GUESSES_MAX)
-}
-
-async function mastersOf({ genesisFile, authorityUrl }: OwnNode): Promise<readonly string[]> {
-  const genesis = readGenesis(genesisFile)
-  if (authorityUrl === null || !genesis.ok) return []
-  const client = new BatonClient({
-    urls: [],
-    route: 'masters',
-    genesis: genesis.value,
-    authorityUrl,
-    attemptMs: SEARCH_MS,
-  })
-  try {
-    return (await client.masters()).flatMap(({ url }) => url ?? [])
-  } finally {
-    await client.close()
-  }
 }
 
 /** Adds what this host shows about its own silent nodes, and about their peers if no node answers. */

@@ -1,5 +1,6 @@
+import { commandContext } from '../../client/command-context.ts'
 import { DEFAULT_URL, nodeUrls } from '../../client/node-urls.ts'
-import { type OwnNode, ownNodes } from './own-node.ts'
+import { type OwnNode, ownNodes } from '../../setup/config/own-node.ts'
 
 export interface Start {
   readonly urls: readonly string[]
@@ -9,14 +10,18 @@ export interface Start {
   readonly own: readonly OwnNode[]
 }
 
+/** @param prefersHost the nodes of this host come before a context that the user has chosen */
 export function startOf(
   url: readonly string[] | undefined,
   environment: NodeJS.ProcessEnv = process.env,
   places?: readonly string[],
+  prefersHost = false,
 ): Start {
   if ((url !== undefined && url.length > 0) || (environment.BATON_URL ?? '') !== '') {
     return { urls: nodeUrls(url, environment), named: true, own: [] }
   }
   const own = ownNodes(places)
+  const { isOfHost, urls } = commandContext(environment, own)
+  if (!isOfHost && urls.length > 0 && !(prefersHost && own.length > 0)) return { urls, named: false, own: [] }
   return { urls: own.length === 0 ? [DEFAULT_URL] : own.map((node) => node.url), named: false, own }
 }

@@ -7,17 +7,16 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeFacts, Overview } from '@baton/shared/insight/overview'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
-import { ApiToken } from '../../client/api-token.ts'
-import type { ClientTls } from '../../client/connections.ts'
+import { type ApiCredentials, ApiToken } from '../../client/api-token.ts'
 import type { Endpoint } from '../../client/endpoint.ts'
 import type { NamedNode } from '../../client/named-nodes.ts'
 import { normalizeUrl } from '../../client/node-url.ts'
 import { probeAddress } from '../../daemon/links/transport/probe.ts'
 import { EXPLANATIONS } from '../../platform/program/explain-error.ts'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
+import type { OwnNode } from '../../setup/config/own-node.ts'
 import { askAt, endpointOf, statusesOf, type Told } from './ask-node.ts'
 import { membersIn } from './members-line.ts'
-import type { OwnNode } from './own-node.ts'
 import { overviewOfSurvey } from './survey-overview.ts'
 
 /** A node of the network. */
@@ -67,7 +66,7 @@ export interface SurveyOptions {
   /** The caller reads only overviews, so later surveys fetch the other answers of a node only after a change. */
   readonly onlyOverviews?: boolean
   /** Default: those of the environment, which each survey reads again. */
-  readonly credentials?: { readonly token?: string | undefined; readonly tls?: ClientTls | undefined }
+  readonly credentials?: ApiCredentials
 }
 
 /** The time for the host of a node that no other node reaches: most likely it is down. `factor` is of the time that the first answers took. */

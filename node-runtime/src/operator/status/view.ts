@@ -13,6 +13,7 @@ import { plain } from '@baton/shared/insight/voting-lines'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { statusesOf } from './ask-node.ts'
 import { diskLines } from './disk-line.ts'
+import { gapLines } from './gap-lines.ts'
 import { historyLines } from './history-lines.ts'
 import { relayLines, roundTripLines, runningUnheard, unreachedLines } from './link-lines.ts'
 import { membersLines } from './members-line.ts'
@@ -91,6 +92,7 @@ function networkText({ asked, nodes, overview }: Survey, diagnosis: Diagnosis, o
     furtherLines(diagnosis),
     overview.clusters.flatMap((facts) => errorLines(facts, overview.at)).map(plain),
     [...(onlyGiven ? [] : unreachedLines(nodes, running)), ...problemLines(nodes, saidAbove, running)],
+    gapLines(statuses),
     policyLines(statuses),
     [
       ...controlPlaneLines(overview),

@@ -5,20 +5,24 @@ import type { z } from 'zod'
 import { authorityUrlOf } from './authority-url.ts'
 import { codedErrorIn, describeAnswer } from './coded-answer.ts'
 import { unusedProxy } from './forward-proxy/proxy-for.ts'
-import { exchange, failureOf, type HttpAnswer } from './http-exchange.ts'
+import { exchange, failureOf, type HttpAnswer, type ServerTrust } from './http-exchange.ts'
+import { refusePlainToken } from './plain-http.ts'
 
 export interface Question {
   /** JSON body of a POST; without it the request is a GET. */
   readonly body?: object
   /** Extra time in ms for an answer that has to wait for something. */
   readonly waitMs?: number
+  /**
+   * ID11: a token that the caller has just signed to read the registry. It may travel in plain text, because it shows nothing more than the
+   * answer on the same connection does.
+   */
+  readonly signed?: string | undefined
 }
 
-export interface AuthorityHttpOptions {
+export interface AuthorityHttpOptions extends ServerTrust {
   /** Operator token (ID7), sent with every request. */
-  readonly token?: string
-  /** PEM: an authority to trust besides those that Node knows. */
-  readonly ca?: string
+  readonly token?: string | undefined
   /** From the request to the end of its answer, in ms; default 10 s. */
   readonly answerMs?: number
 }
@@ -33,6 +37,7 @@ export class AuthorityHttp {
   /** @param url `http://` or `https://` @throws BatonError BAD_REQUEST */
   constructor(url: string, options: AuthorityHttpOptions = {}) {
     this.#url = authorityUrlOf(url)
+    if (options.token !== undefined) refusePlainToken(this.#url)
     this.#options = options
   }
 
@@ -54,13 +59,13 @@ export class AuthorityHttp {
     this.#closed.abort()
   }
 
-  async #exchange(path: string, { body, waitMs = 0 }: Question): Promise<HttpAnswer> {
-    const { token, ca, answerMs: usualMs = ANSWER_MS } = this.#options
+  async #exchange(path: string, { body, waitMs = 0, signed }: Question): Promise<HttpAnswer> {
+    const { token = signed, ca, isKnown, answerMs: usualMs = ANSWER_MS } = this.#options
     const answerMs = usualMs + waitMs
     const late = AbortSignal.timeout(answerMs)
     const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const signal = AbortSignal.any([late, this.#closed.signal])
-    const question = { headers, answerBytesMax: LIMITS.controlAnswerBytes, signal, ...(ca && { ca }) }
+    const question = { headers, answerBytesMax: LIMITS.controlAnswerBytes, signal, ca, isKnown }
     try {
       return await exchange(
         `${this.#url}${path}`,

@@ -11,17 +11,24 @@ import { type DetailedPeerCertificate, getCACertificates, TLSSocket } from 'node
 import { stopInAnswer } from '@baton/shared/base/platform-limit'
 import { lookup } from '../program/name-lookups.ts'
 import { USER_AGENT } from '../program/version.ts'
+import { notAuthorized } from '../sockets/not-authorized.ts'
 import { jsonIn } from '../text/json-in.ts'
 import { tunnelAgent } from './forward-proxy/tunnel-agent.ts'
 import { http } from './node-http.ts'
 import { wholeAnswer } from './whole-answer.ts'
 
-export interface HttpQuestion {
+/** Whom to trust besides the certificate authorities that Node knows. */
+export interface ServerTrust {
+  /** PEM. */
+  readonly ca?: string | undefined
+  /** Asked about a server that no certificate authority vouches for, before anything is sent to it. */
+  readonly isKnown?: ((socket: TLSSocket) => Promise<boolean>) | undefined
+}
+
+export interface HttpQuestion extends ServerTrust {
   /** A POST with this JSON text; without it the request is a GET. */
   readonly body?: string
   readonly headers?: Readonly<Record<string, string>>
-  /** PEM: an authority to trust besides those that Node knows. */
-  readonly ca?: string
   /** A longer answer is not read completely. 0: only status and headers count, and the exchange ends with them. */
   readonly answerBytesMax: number
   /** Aborts the exchange at any point. */
@@ -40,17 +47,24 @@ export interface HttpAnswer {
 /** @throws Error without an answer, or when `signal` ends the exchange */
 export async function exchange(url: string, question: HttpQuestion): Promise<HttpAnswer> {
   const { body, headers = {}, ca, answerBytesMax, signal } = question
+  const isKnown = url.startsWith('https:') ? question.isKnown : undefined
   const send = url.startsWith('https:') ? httpsRequest : http.request
   const bytes = body === undefined ? undefined : Buffer.from(body)
   const own = bytes === undefined ? {} : { 'content-type': 'application/json', 'content-length': bytes.length }
   const method = bytes === undefined ? 'GET' : 'POST'
-  const trust = ca === undefined ? {} : { ca: [...getCACertificates(), ca] }
+  const trust = { ...(ca && { ca: [...getCACertificates(), ca] }), ...(isKnown && { rejectUnauthorized: false }) }
   const agent = tunnelAgent(url) ?? false
   const request = send(url, { method, agent, lookup, headers: { ...USER_AGENT, ...headers, ...own }, signal, ...trust })
   // An error after the answer has begun shows when its body is read.
   request.on('error', () => undefined)
-  request.end(bytes)
   try {
+    if (isKnown !== undefined) {
+      const [socket] = (await once(request, 'socket', { signal })) as [TLSSocket]
+      await once(socket, 'secureConnect', { signal })
+      if (!socket.authorized && !(await isKnown(socket))) throw notAuthorized(socket)
+      if (socket.destroyed) throw new Error('the connection closed')
+    }
+    request.end(bytes)
     const [response] = (await once(request, 'response')) as [IncomingMessage]
     if (response.socket instanceof TLSSocket) question.onCertificate?.(response.socket.getPeerCertificate(true))
     const json = answerBytesMax === 0 ? undefined : await jsonOf(response, answerBytesMax)

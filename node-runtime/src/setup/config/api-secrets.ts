@@ -3,7 +3,7 @@ import { createPrivateKey, hash, type X509Certificate } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { reasonOf } from '../../platform/files/file-error.ts'
-import { certificatesIn } from './pem.ts'
+import { certificatesIn, PEM_BLOCK } from './pem.ts'
 
 export type ApiFileKey = 'certificate' | 'key' | 'clientAuthority' | 'tokens'
 
@@ -27,8 +27,14 @@ export interface Refusal {
   readonly why: string
 }
 
+/** In the data folder: the key and the certificates that a node makes for its API (ID12), and the issuer alone, for other programs. */
+export const API_CERTIFICATE_FILE = 'api.pem'
+export const API_ISSUER_FILE = 'api-ca.pem'
+
 /** A shorter token could be guessed. */
 const TOKEN_CHARACTERS_MIN = 16
+/** A list of which nothing can be used. */
+const NONE = '# none'
 const SECRET: ReadonlySet<ApiFileKey> = new Set(['key', 'tokens'])
 
 /** HO4: the only reading of these files, for the check of a configuration, for a start, and for a change. */
@@ -36,6 +42,9 @@ export function readSecrets(texts: ApiTexts): { readonly ok: true; readonly valu
   const { certificate, key, clientAuthority } = texts
   const tokens = texts.tokens === undefined ? null : readTokens(texts.tokens)
   if (typeof tokens === 'string') return refusal('tokens', tokens)
+  const authorities =
+    clientAuthority === undefined ? null : clientAuthority === NONE ? [] : certificatesIn(clientAuthority)
+  if (typeof authorities === 'string') return refusal('clientAuthority', authorities)
   if (certificate === undefined || key === undefined)
     return { ok: true, value: { tls: null, shown: null, authorities: null, tokens } }
   const chain = certificatesIn(certificate)
@@ -44,8 +53,6 @@ export function readSecrets(texts: ApiTexts): { readonly ok: true; readonly valu
   const privateKey = attempt(() => createPrivateKey(key))
   if (privateKey === null) return refusal('key', 'it is not a private key in PEM without a passphrase')
   if (!shown.checkPrivateKey(privateKey)) return refusal('key', 'it does not belong to the certificate')
-  const authorities = clientAuthority === undefined ? null : certificatesIn(clientAuthority)
-  if (typeof authorities === 'string') return refusal('clientAuthority', authorities)
   const tls = { cert: certificate, key, ...(clientAuthority === undefined ? {} : { ca: clientAuthority }) }
   try {
     createSecureContext(tls)
@@ -53,6 +60,18 @@ export function readSecrets(texts: ApiTexts): { readonly ok: true; readonly valu
     return refusal('certificate', `TLS refuses it: ${reasonOf(error)}`)
   }
   return { ok: true, value: { tls, shown, authorities, tokens } }
+}
+
+/**
+ * API13: what counts of a list that has a fault. Keeping the old list would keep an entry that was taken out, so only the good entries of the new
+ * one stay.
+ */
+export function usablePart(key: 'tokens' | 'clientAuthority', text: string): string {
+  const good =
+    key === 'tokens'
+      ? text.split(/\r\n?|\n/).filter((line) => typeof readTokens(line) !== 'string')
+      : (text.match(PEM_BLOCK) ?? []).filter((block) => typeof certificatesIn(block) !== 'string')
+  return good.join('\n') || NONE
 }
 
 /** Null when the mode of the file is right. A group may read it: programs that renew certificates run as other users. */

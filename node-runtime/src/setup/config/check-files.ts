@@ -63,9 +63,10 @@ function checkApi({ api = {} }: PartialConfig, resolvePath: (path: string) => st
   }
   if (api.certificate !== undefined && api.key === undefined) tell('certificate', 'needs api.key, its private key')
   if (api.key !== undefined && api.certificate === undefined) tell('key', 'needs api.certificate')
-  if (api.clientAuthority !== undefined && api.certificate === undefined) {
-    tell('clientAuthority', 'needs TLS: set api.certificate and api.key')
+  if (api.clientAuthority !== undefined && api.certificate === undefined && api.tls !== true) {
+    tell('clientAuthority', 'needs TLS: set api.tls = true, or api.certificate and api.key')
   }
+  if (api.tls === false && api.certificate !== undefined) tell('certificate', 'turns TLS on, but api.tls is false')
   const texts: { -readonly [Key in keyof ApiTexts]: ApiTexts[Key] } = {}
   for (const key of API_FILES) {
     const named = api[key]

@@ -1,13 +1,13 @@
 /** Reads every certificate of a PEM file. Node reads only the first one, and OpenSSL skips the rest of a list of authorities after a damaged one. */
 import { X509Certificate } from 'node:crypto'
 
-const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----(?:(?!-----)[\s\S])*-----END \1-----/g
+export const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----(?:(?!-----)[\s\S])*-----END \1-----/g
 const BEGIN = '-----BEGIN'
 
 /** Text between the blocks, and blocks of other kinds, are allowed. Returns a string that says what is wrong. */
 export function certificatesIn(text: string): readonly X509Certificate[] | string {
   const certificates: X509Certificate[] = []
-  for (const [block, label] of text.matchAll(BLOCK)) {
+  for (const [block, label] of text.matchAll(PEM_BLOCK)) {
     if (!label!.endsWith('CERTIFICATE')) continue
     try {
       certificates.push(new X509Certificate(block))
@@ -15,7 +15,7 @@ export function certificatesIn(text: string): readonly X509Certificate[] | strin
       return `its certificate number ${certificates.length + 1} is damaged`
     }
   }
-  if (hasCutBlock(text.replace(BLOCK, ''))) return 'one of its certificates is cut off'
+  if (hasCutBlock(text.replace(PEM_BLOCK, ''))) return 'one of its certificates is cut off'
   return certificates.length === 0 ? 'it is not a certificate in PEM' : certificates
 }
 

@@ -1,11 +1,11 @@
-import { dirname, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import type { Ms, NodeId, SiteId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Home } from '@baton/shared/core/mastership/home'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { formatAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import type { ApiFileKey } from './api-secrets.ts'
+import { API_CERTIFICATE_FILE, type ApiFileKey } from './api-secrets.ts'
 import type { EngineSettings } from './engine-table.ts'
 import type { KnownMembers } from './known-members.ts'
 import { APPLICATION_FILE, type Settings } from './schema.ts'
@@ -47,7 +47,7 @@ export function resolveConfig(
       peer: advertise.peer ?? formatAddress(listen.peer),
       api: advertise.api ?? formatAddress(listen.api),
     },
-    api: resolveApi(settings.api),
+    api: resolveApi(settings.api, dataFolder),
     /** Never contains this node. */
     peers: resolvePeers(settings),
     timing: { ...settings.timing, ...timing, preset: settings.timing.preset ?? 'genesis' },
@@ -78,10 +78,16 @@ export function resolveConfig(
   } as const
 }
 
-function resolveApi({ names, certificate, key, clientAuthority, tokens, ...others }: Settings['api']) {
-  const set = Object.entries({ certificate, key, clientAuthority, tokens }).filter(([, file]) => file !== undefined)
+function resolveApi(
+  { names, tls, certificate, key, clientAuthority, tokens, ...others }: Settings['api'],
+  dataFolder: string,
+) {
+  const made = tls === true && certificate === undefined ? join(dataFolder, API_CERTIFICATE_FILE) : undefined
+  const set = Object.entries({ certificate: certificate ?? made, key: key ?? made, clientAuthority, tokens }).filter(
+    ([, file]) => file !== undefined,
+  )
   const files: { readonly [Key in ApiFileKey]?: string } = Object.fromEntries(set)
-  return { ...others, names: names ?? null, files } as const
+  return { ...others, names: names ?? null, files, ...(made !== undefined && { makesCertificate: true }) } as const
 }
 
 function resolveRetention({ keep, keepSize }: Settings['history']) {

@@ -78,6 +78,8 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
     api: table({
       /** Names of the API besides its addresses. If not set, unknown names are reported and not refused. */
       names: z.array(hostName, 'must be a list of host names').max(LIMITS.apiNames).optional(),
+      /** ID12: TLS with a certificate that the node makes and renews, unless `certificate` names another. */
+      tls: flag.optional(),
       certificate: path.optional(),
       key: path.optional(),
       clientAuthority: path.optional(),

@@ -9,7 +9,7 @@ import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { changeNoticeSchema } from '@baton/shared/trust/change-notice'
 import { continuationsSchema, isChainNotice } from '@baton/shared/trust/continuation-notice'
 import * as z from 'zod'
-import { AuthorityHttp } from '../../platform/http/authority-http.ts'
+import { AuthorityHttp, type AuthorityHttpOptions } from '../../platform/http/authority-http.ts'
 
 const nodeSchema = z.object({
   cluster: id.clusterId,
@@ -65,14 +65,21 @@ export interface ListedNodes {
   readonly neverStarted: readonly AdmittedNode[]
 }
 
+/** ID11: how a caller shows that it belongs to a member: by an operator token, or by a token that it signs. */
+export interface Reader extends AuthorityHttpOptions {
+  readonly sign?: () => Promise<Jws>
+}
+
 /** Every call throws BatonError with the authority's code, or UNREACHABLE. */
 export class IdentityClient {
   readonly #http: AuthorityHttp
   readonly #base: string
+  readonly #sign: Reader['sign']
 
-  /** @param url `http://` or `https://`; @param network by its name @param ca of an arbiter node */
-  constructor(url: string, network: NetworkId, ca?: string) {
-    this.#http = new AuthorityHttp(url, ca === undefined ? {} : { ca })
+  /** @param url `http://` or `https://`; @param network by its name @param reader needed for the lists of nodes */
+  constructor(url: string, network: NetworkId, { sign, ...options }: Reader = {}) {
+    this.#http = new AuthorityHttp(url, options)
+    this.#sign = sign
     this.#base = `/v1/networks/${network}`
   }
 
@@ -89,8 +96,9 @@ export class IdentityClient {
   }
 
   /** With the nodes that were admitted and have never started. */
-  allNodes(cluster: ClusterId): Promise<ListedNodes> {
-    return this.#http.ask(nodesSchema, `${this.#base}/clusters/${cluster}/nodes`) as Promise<ListedNodes>
+  async allNodes(cluster: ClusterId): Promise<ListedNodes> {
+    const question = { signed: await this.#sign?.() }
+    return this.#http.ask(nodesSchema, `${this.#base}/clusters/${cluster}/nodes`, question) as Promise<ListedNodes>
   }
 
   join(cluster: ClusterId, request: Jws): Promise<{ readonly usesLeft: number | null }> {

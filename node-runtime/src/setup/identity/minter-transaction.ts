@@ -1,9 +1,8 @@
 /**
- * The transaction that lets an owner's new key mint in place of the old one (LE13), as a line for `baton submit`. It is signed where the old key is
- * kept, and can be submitted from anywhere.
+ * The transaction that lets an owner's new key mint in place of the old one (LE13). It is signed where the old key is kept, and can be submitted from
+ * anywhere.
  */
 
-import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
@@ -20,11 +19,14 @@ export interface Validity {
 }
 
 /**
- * The same rotation always gives the same transaction, so it executes only once, however often it is submitted.
  * @param validity for a transaction of format 2, which a network can require. Null: format 1, which can be executed at any height
  * @throws BatonError IDENTITY_INVALID when the old key did not sign it
  */
-export async function minterLine(rotation: OwnerRotation, sign: SignBytes, validity: Validity | null): Promise<string> {
+export async function minterTransaction(
+  rotation: OwnerRotation,
+  sign: SignBytes,
+  validity: Validity | null,
+): Promise<Uint8Array> {
   const { network, cluster, sequence, from, to } = rotation
   const common = { network, sender: from, nonce: `owner key ${sequence} of ${cluster}` }
   const action = { kind: 'replace-minter', to } as const
@@ -41,5 +43,5 @@ export async function minterLine(rotation: OwnerRotation, sign: SignBytes, valid
       },
     )
   }
-  return `${JSON.stringify({ signed: toBase64Url(joinSignature(signed, signature)) })}\n`
+  return joinSignature(signed, signature)
 }

@@ -26,10 +26,15 @@ export interface OwnerKeyOptions {
   readonly ownerChanges?: string
 }
 
+/** By the options of a command, so that it asks for the passphrase once. */
+const opened = new WeakMap<OwnerKeyOptions, KeyPair>()
+
 /** @throws BatonError BAD_REQUEST unless exactly one of `ownerKey` and `signerCommand` is given; PASSPHRASE_WRONG, IDENTITY_INVALID, SIGNER_FAILED */
-export async function ownerSigner({ ownerKey, signerCommand: command }: OwnerKeyOptions): Promise<SignBytes> {
+export async function ownerSigner(options: OwnerKeyOptions): Promise<SignBytes> {
+  const { ownerKey, signerCommand: command } = options
   if (ownerKey !== undefined && command === undefined) {
-    const pair = await openKeyFile(ownerKey)
+    const pair = opened.get(options) ?? (await openKeyFile(ownerKey))
+    opened.set(options, pair)
     return (message) => signEd25519(pair.privateKey, message)
   }
   if (command !== undefined && ownerKey === undefined) return signerCommand(command)
@@ -43,7 +48,14 @@ export function openKeyFile(file: string): Promise<KeyPair> {
 
 type OwnerKind = Extract<
   StatementKind,
-  'certificate' | 'joinToken' | 'operatorToken' | 'revocation' | 'authorityKeys' | 'memberKey' | 'policy'
+  | 'certificate'
+  | 'joinToken'
+  | 'operatorToken'
+  | 'accessToken'
+  | 'revocation'
+  | 'authorityKeys'
+  | 'memberKey'
+  | 'policy'
 >
 
 /**

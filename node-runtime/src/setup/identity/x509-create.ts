@@ -30,25 +30,27 @@ interface Subject {
 
 /** Returns PEM. */
 export async function selfSigned(keys: KeyPair, { name, from, until, certificate }: Subject): Promise<string> {
-  // The library registers its parts with reflect-metadata, which must be loaded first.
-  await import('reflect-metadata')
-  const { Extension, X509CertificateGenerator } = await import('@peculiar/x509')
-  const publicKey = await crypto.subtle.importKey(
-    'jwk',
-    { kty: 'OKP', crv: 'Ed25519', x: keys.publicKey },
-    'Ed25519',
-    true,
-    ['verify'],
-  )
+  const { Extension, X509CertificateGenerator } = await loadX509()
   const x509 = await X509CertificateGenerator.createSelfSigned({
     serialNumber: '01',
     name: `CN=${name}`,
     notBefore: new Date(from),
     notAfter: new Date(until),
     signingAlgorithm: { name: 'Ed25519' },
-    keys: { privateKey: keys.privateKey, publicKey },
+    keys: await forX509(keys),
     extensions:
       certificate === undefined ? [] : [new Extension(CERTIFICATE_OID, false, new TextEncoder().encode(certificate))],
   })
   return `${x509.toString('pem')}\n`
+}
+
+export async function loadX509() {
+  // The library registers its parts with reflect-metadata, which must be loaded first.
+  await import('reflect-metadata')
+  return import('@peculiar/x509')
+}
+
+export async function forX509({ privateKey, publicKey: x }: KeyPair) {
+  const publicKey = await crypto.subtle.importKey('jwk', { kty: 'OKP', crv: 'Ed25519', x }, 'Ed25519', true, ['verify'])
+  return { privateKey, publicKey }
 }

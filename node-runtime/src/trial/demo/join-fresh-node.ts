@@ -38,7 +38,9 @@ export async function joinFreshNode(network: DemoNetwork, fresh: FreshNode, tell
   const joinMs = nowMs() - atMs
   const { height } = network.timeline
   tell(`${name} has joined and runs: it has ${height} blocks to fetch and execute`)
-  const authority = new IdentityClient(network.authorityUrl, network.files.genesis.network)
+  const authority = new IdentityClient(network.authorityUrl, network.files.genesis.network, {
+    token: network.files.context.clusters[0]!.operatorToken,
+  })
   const isElectable = async () => {
     if (!node.running) throw node.startFailure()
     const status = await readStatus(files)

@@ -185,7 +185,8 @@ function faultsOf(network: DemoNetwork, allFaults: boolean) {
 }
 
 async function registryOf({ authorityUrl: url, files }: DemoNetwork, cluster: string) {
-  const authority = new AuthorityClient({ url, network: files.genesis.network })
+  const token = files.context.clusters[0]!.operatorToken!
+  const authority = new AuthorityClient({ url, network: files.genesis.network, token })
   const { state } = await authority.status(cluster).finally(() => authority.close())
   const { master, epoch, syncSet, bars, errors = [] } = state!
   return { master, epoch, syncSet, bars, errors }

@@ -238,6 +238,10 @@ export const operatorToken = z.object({
   expiresAt: id.unixMs,
 })
 
+const accessToken = operatorToken
+  .omit({ role: true, issuedAt: true })
+  .extend({ audience: z.enum(['api', 'registry']), certificate: id.jws.optional() })
+
 export const authorityKeys = z.object({
   ...inCluster,
   sequence: z.int().positive(),
@@ -307,6 +311,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   joinToken,
   order,
   operatorToken,
+  accessToken,
   joinRequest,
   renewal,
   renewedCertificate,

@@ -43,6 +43,7 @@ export const STATEMENT_TYPES = {
   joinToken: 'baton-join+jws',
   order: 'baton-order+jws',
   operatorToken: 'baton-operator+jws',
+  accessToken: 'baton-access+jws',
   joinRequest: 'baton-join-request+jws',
   renewal: 'baton-renewal+jws',
   renewedCertificate: 'baton-renewed-certificate+jws',
@@ -357,6 +358,17 @@ export interface OperatorToken {
   readonly expiresAt: UnixMs
 }
 
+/**
+ * A bearer token that allows no operation (ID11). An owner signs it, or a node. It counts for one audience only, so that the control plane cannot
+ * read the ledger with a token that it has seen.
+ */
+export interface AccessToken extends Pick<OperatorToken, 'network' | 'cluster' | 'name' | 'id' | 'expiresAt'> {
+  /** `api`: the API of the nodes of this cluster. `registry`: reads of the control plane. */
+  readonly audience: 'api' | 'registry'
+  /** The certificate of the node that has signed; absent if the owner has. */
+  readonly certificate?: Jws | undefined
+}
+
 /** An authority key that may not sign new grants. */
 export interface RetiredKey {
   readonly key: PublicKey
@@ -433,6 +445,7 @@ export interface StatementPayloads {
   readonly joinToken: JoinToken
   readonly order: Order
   readonly operatorToken: OperatorToken
+  readonly accessToken: AccessToken
   readonly joinRequest: JoinRequest
   readonly renewal: Renewal
   readonly renewedCertificate: RenewedCertificate

@@ -10,7 +10,9 @@ import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { MastersTally, RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { operatorInput, type ToAuthority, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
+import { whyFormer } from '@baton/shared/core/membership/standing'
 import type { OrderView } from '@baton/shared/formats/registry-view'
+import { verifyAccessToken } from '@baton/shared/trust/access-token'
 import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
 import { TALLY_SINCE } from '@baton/shared/wire/control'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
@@ -317,6 +319,13 @@ export class Authority {
 
   admit(call: OperatorCall): Result<null> {
     return this.#operators.admit(call)
+  }
+
+  async admitReader(token: Jws) {
+    const { genesis: trust, revocations, cluster } = this.#admission
+    const former = whyFormer(trust, cluster)
+    if (former !== null) return failure('FORMER_MEMBER', former)
+    return verifyAccessToken({ trust, revocations }, 'registry', token, this.#parts.clock.wallNow())
   }
 
   async operate(request: OperatorRequest): Promise<OperatorAnswer> {

@@ -6,11 +6,13 @@ import type { ClusterId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Notice } from '@baton/shared/trust/notices'
+import { nullFor } from '../../../client/proof-source.ts'
 import { writeNewFile } from '../../../platform/files/write-files.ts'
 import { print, printJson } from '../../../platform/program/command-io.ts'
 import { IdentityClient, type ListedNodes } from '../../../setup/identity/identity-client.ts'
 import { ownerSigner, signAsOwner } from '../../../setup/identity/owner-signer.ts'
 import type { NoticeOptions } from '../commands.ts'
+import { type ReaderOptions, registryReader } from '../own-cluster.ts'
 import { withSource } from '../policy/source.ts'
 
 type Said = Exclude<Notice, { readonly kind: 'ownerRotation' }>
@@ -28,8 +30,14 @@ export function checkNoticeOptions({ authorityUrl, url, out, reason }: NoticeOpt
   }
 }
 
-export function nodesAt(authorityUrl: string, { network }: Genesis, cluster: ClusterId): Promise<ListedNodes> {
-  return new IdentityClient(authorityUrl, network).allNodes(cluster)
+/** Null without a control plane, or without the right to ask it: the list only describes what a notice ends. */
+export async function nodesAt(
+  options: ReaderOptions & { readonly authorityUrl?: string },
+  genesis: Genesis,
+  cluster: ClusterId,
+): Promise<ListedNodes | null> {
+  if (options.authorityUrl === undefined) return null
+  return registryReader(options.authorityUrl, genesis, options).allNodes(cluster).catch(nullFor('UNAUTHENTICATED'))
 }
 
 /** @param name of the notice, for the printed message */

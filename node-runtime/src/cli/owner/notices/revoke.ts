@@ -26,9 +26,8 @@ export async function revoke(
     reason: options.reason,
     at: Date.now() as UnixMs,
   }
-  const { authorityUrl } = options
   const may = await mayEnd(options, async () => {
-    const listed = authorityUrl === undefined ? null : await nodesAt(authorityUrl, genesis, payload.cluster)
+    const listed = await nodesAt(options, genesis, payload.cluster)
     return { cluster: payload.cluster, ends: whatEnds({ kind: 'revocation', payload }, listed) }
   })
   if (!may) return

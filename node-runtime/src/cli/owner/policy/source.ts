@@ -10,15 +10,18 @@ import * as z from 'zod'
 import { apiCredentials } from '../../../client/api-credentials.ts'
 import { ApiToken } from '../../../client/api-token.ts'
 import { askChanges } from '../../../client/ask-changes.ts'
+import { commandContext } from '../../../client/command-context.ts'
 import { Endpoint, type EndpointRequest, type SaidOfItself } from '../../../client/endpoint.ts'
 import { normalizeUrl } from '../../../client/node-url.ts'
 import { nodeUrls } from '../../../client/node-urls.ts'
 import { staleWarning } from '../../../client/with-network.ts'
 import { overviewSchema } from '../../../operator/console/local/overview-schema.ts'
 import { isFromNode } from '../../../platform/http/authority-url.ts'
-import { IdentityClient } from '../../../setup/identity/identity-client.ts'
+import type { IdentityClient } from '../../../setup/identity/identity-client.ts'
+import { namedUrls } from '../../source-options.ts'
+import { type ReaderOptions, registryReader } from '../own-cluster.ts'
 
-export interface SourceOptions {
+export interface SourceOptions extends ReaderOptions {
   readonly authorityUrl?: string
   readonly url?: readonly string[]
 }
@@ -53,29 +56,34 @@ const noticesSchema = z.object({ notices: listOf(id.jws) })
 /** Runs `work`, and closes the connections. Without options, the environment names the source. */
 export async function withSource<Result>(
   genesis: Genesis,
-  { authorityUrl, url }: SourceOptions,
+  options: SourceOptions,
   work: (source: PolicySource) => Promise<Result>,
 ): Promise<Result> {
+  const { authorityUrl, url } = options
   if (authorityUrl !== undefined && url !== undefined) {
     throw new BatonError('BAD_REQUEST', 'give either --authority-url or --url')
   }
-  const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '') : ''
+  const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? ofContext() ?? '') : ''
   if (controlPlane === '') return withNodes(genesis, nodeUrls(url), work)
-  // The other credentials are for nodes, so a wrong one must not fail a request to the control plane.
-  const { tls } = apiCredentials({ BATON_API_CA: process.env.BATON_API_CA })
-  const central = throughControlPlane(new IdentityClient(controlPlane, genesis.network, tls?.ca))
+  const central = throughControlPlane(registryReader(controlPlane, genesis, options))
   const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
     call(central).catch((error) => {
-      if (!isFromNode(error)) throw error
-      return process.env.BATON_URL
-        ? withNodes(genesis, nodeUrls(url), call)
-        : withNodes(genesis, [controlPlane], call, [])
+      const named = namedUrls()
+      const mayAskNodes = isFromNode(error) || (error.code === 'UNAUTHENTICATED' && named.length > 0)
+      if (!mayAskNodes) throw error
+      return withNodes(genesis, named.length > 0 ? named : [controlPlane], call, named)
     })
   return work({
     notices: () => ask((source) => source.notices()),
     notice: (statement) => ask((source) => source.notice(statement)),
     cluster: (cluster) => ask((source) => source.cluster(cluster)),
   })
+}
+
+/** A node in `BATON_URL`, or of this host, answers without an operator token. */
+function ofContext(): string | undefined {
+  const { isOfHost, authorityUrl } = commandContext()
+  return isOfHost || process.env.BATON_URL ? undefined : authorityUrl
 }
 
 /** @param trusted the addresses that get the API token */

@@ -47,6 +47,8 @@ export interface MainThreadCalls extends MainThread {
   log(level: 'info' | 'warn' | 'error', fields: LogFields, sentence: string): Promise<void>
   refused(request: RefusedRequest): Promise<void>
   reached(limit: SharedLimit, times: number): Promise<void>
+  /** ID11: why a signed token is refused, or null. */
+  checkToken(source: string, token: string): Promise<string | null>
   filesInUse(files: FilesInUse): Promise<void>
   /** As `BackgroundWork.note`. */
   noteWork(work: Work, ...obstacle: Parameters<NoteObstacle>): Promise<void>

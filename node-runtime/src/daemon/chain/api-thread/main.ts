@@ -50,7 +50,8 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       reader = openReadOnlyChain(settings.dataFolder)
       const inUse = (files: FilesInUse) => void mainThread.filesInUse(files)
       const changed = () => api?.accessChanged()
-      access = await openAccess(settings, { log, inUse, changed, note: noteOf('reload') }, settings.apiTexts)
+      const ports = { log, inUse, changed, note: noteOf('reload'), checkToken: mainThread.checkToken }
+      access = await openAccess(settings, ports, settings.apiTexts)
       index = openIndex(settings, reader, { load: mainThread.load, log, note: noteOf('index'), failed })
       const members = followStored(sha256, settings.founding, reader)
       const checkSignatures = storedSignatures(reader, members)

@@ -4,6 +4,7 @@ import { inspect, isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
+import { withoutYield } from '@baton/shared/base/long-work'
 import { readArchived, writeArchived } from '@baton/shared/core/chain/retention/copies'
 import { reportTo } from '../../../api/answer.ts'
 import { mainThreadOf } from '../../../api/main-thread.ts'
@@ -17,6 +18,7 @@ import type { Address } from '../../../platform/sockets/address.ts'
 import { connectThreads } from '../../../platform/thread-calls.ts'
 import type { DiskRoomWatch } from '../../host/disk-room.ts'
 import { watchApiThread } from '../../host/thread-watch.ts'
+import { keepApiAccess } from '../../membership/api-access.ts'
 import type { Node } from '../../node.ts'
 import type { BlockRepair } from '../snapshots/block-repair.ts'
 import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
@@ -47,6 +49,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
   node.onEvent('suspected', () => {
     suspectedAt = node.clock.now()
   })
+  const access = keepApiAccess(node)
   let used = performance.eventLoopUtilization()
   let thread: ApiThread | null = null
   let told: Stale | null | undefined
@@ -73,6 +76,11 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
     log: async (level, fields, sentence) => log[level](fields, sentence),
     refused: async (request) => refusals.refused(request),
     reached: async (limit, times) => metrics.add('baton_limit_reached_total', times, { limit }),
+    checkToken: async (source, token) =>
+      await slices.run(
+        source,
+        withoutYield(() => access.checkToken(token)),
+      ),
     async filesInUse({ texts, expiresAtSeconds }) {
       carried.apiTexts = texts
       metrics.set('baton_api_certificate_expires_seconds', expiresAtSeconds)
@@ -99,6 +107,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
   }
   return {
     async listen() {
+      await access.prepare()
       const { api, listen, advertise, dataFolder, indexTransactions, archive, genesis } = config
       const founding = node.genesisState.members
       const settings = {

@@ -11,6 +11,7 @@ import type { Trust } from '@baton/shared/trust/authority-keys'
 import { systemClock } from '../../../platform/clock.ts'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
+import { type SigningNode, signAsNode } from '../../../setup/identity/access-token.ts'
 import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 import { askPeer } from '../../links/transport/outbound.ts'
 import { install, installedIn, readInstalled } from './module-folder.ts'
@@ -63,11 +64,15 @@ export async function fetchModule(module: Hash, { config, tls, trust, peers, log
 }
 
 /** The same. An old or empty data folder may know none of the present nodes, so the control plane names them if no known one helps. */
-export async function fetchBeforeStart(module: Hash, asker: Asker & { readonly config: NodeConfig }): Promise<void> {
+export async function fetchBeforeStart(
+  module: Hash,
+  asker: Asker & { readonly config: NodeConfig; readonly identity: SigningNode },
+): Promise<void> {
   const { authorityUrl, genesis, cluster, dataFolder } = asker.config
   await fetchModule(module, asker)
   if (authorityUrl === null || installedIn(dataFolder).includes(module)) return
-  const listed = await new IdentityClient(authorityUrl, genesis.network).nodes(cluster).catch(() => [])
+  const sign = () => signAsNode(genesis, asker.identity)
+  const listed = await new IdentityClient(authorityUrl, genesis.network, { sign }).nodes(cluster).catch(() => [])
   const peers = listed.map(({ node, peerAddress }) => [node, { cluster, address: peerAddress }] as const)
   await fetchModule(module, { ...asker, peers })
 }

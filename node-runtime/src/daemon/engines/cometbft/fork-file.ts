@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Fork } from '@baton/shared/formats/log/sign-state'
 import * as z from 'zod'
+import { giveToOwnerOfFolder } from '../../../platform/files/file-owner.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
-import { giveToOwnerOfFolder } from './file-owner.ts'
 import { readAs } from './home.ts'
 
 const chainId = z.string().min(1).max(LIMITS.signChainCharacters)

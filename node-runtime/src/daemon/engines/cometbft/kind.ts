@@ -32,6 +32,7 @@ const schema = z.object({
   rpc: url.optional(),
   chain: z.string('must be the id of the chain in quotes').min(1, 'must not be empty').optional(),
   trustNetwork: flag.optional(),
+  /** Without effect, because every validator waits (SG3). Existing files have it. */
   awaitAdoption: flag.optional(),
 })
 type Table = z.output<typeof schema>
@@ -48,8 +49,6 @@ export interface CometbftConfig {
   readonly publicKey?: Uint8Array
   /** Null: the key is not encrypted. */
   readonly passphraseFile: string | null
-  /** SG3: an empty sign state signs nothing without an order. */
-  readonly awaitsAdoption?: true
   readonly program: string
   /** Before those that Baton adds. */
   readonly args?: readonly string[]
@@ -63,7 +62,7 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
   check,
   checkFiles,
   resolve(table, { folder, dataFolder }) {
-    const { home, key, publicKey, passphrase, program: written = 'cometbft', signer, rpc, chain, awaitAdoption } = table
+    const { home, key, publicKey, passphrase, program: written = 'cometbft', signer, rpc, chain } = table
     const [program, ...args] = [written].flat()
     const hsm = isKeyUri(key) ? (parseKeyUri(key) as HsmObject) : null
     return {
@@ -73,7 +72,6 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
       ...(hsm !== null && { hsm: { ...hsm, pinFile: resolve(folder, hsm.pinFile) } }),
       ...(publicKey !== undefined && { publicKey: Buffer.from(publicKey, 'base64') }),
       passphraseFile: passphrase === undefined ? null : resolve(folder, passphrase),
-      ...(awaitAdoption === true && { awaitsAdoption: true }),
       program: resolveProgram(folder, program!),
       ...(args.length === 0 ? {} : { args }),
       remote:
@@ -144,13 +142,12 @@ function checkSigner(table: Partial<Table>): readonly Problem[] {
 }
 
 function tableForJoiner(config: CometbftConfig, portable: PortablePaths): Table {
-  const { home, passphraseFile, program, args = [], remote, awaitsAdoption, hsm, publicKey } = config
+  const { home, passphraseFile, program, args = [], remote, hsm, publicKey } = config
   const withNewHome = args.map((argument) => replaceFolder(argument, home, `${NODE_FOLDER}/${ENGINE_FILES.home}`))
   return {
     ...ENGINE_FILES,
     ...(hsm && { key: formatKeyUri({ ...hsm, pinFile: portable.file(hsm.pinFile) }) }),
     ...(publicKey && { publicKey: Buffer.from(publicKey).toString('base64') }),
-    ...(awaitsAdoption && { awaitAdoption: true }),
     ...(passphraseFile === null ? {} : { passphrase: portable.file(passphraseFile) }),
     ...(remote === null ? { program: portable.command([program, ...withNewHome]) } : onOwnHost(remote)),
   }

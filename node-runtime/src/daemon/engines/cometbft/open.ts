@@ -39,7 +39,6 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
     requests,
     committed: () => node.driver.committed,
     home: config.home,
-    awaitsAdoption: config.awaitsAdoption === true,
     dataFolder,
     behind: () => engine.behind(),
     isStalled: () => engine.isStalled,
@@ -114,8 +113,7 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
     },
     behind: () => (keys.wholeKey.isAwaited ? NO_KEY : (engine.behind() ?? keys.whyCannotSign)),
     cause() {
-      const isNew =
-        config.awaitsAdoption === true && signStateOf(node.state()).last === null && !signStateOf(node.state()).lost
+      const isNew = signStateOf(node.state()).last === null && !signStateOf(node.state()).lost
       if (keys.wholeKey.isAwaited) return isNew ? 'not-adopted' : 'key-missing'
       if (config.hsm && keys.whyCannotSign !== null) return 'hsm'
       return engine.behind() === null

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import type { SignedUpTo } from '@baton/shared/core/mastership/signer/sign-orders'
 import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state'
 import * as z from 'zod'
+import { giveToOwnerOfFolder } from '../../../platform/files/file-owner.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
-import { giveToOwnerOfFolder } from './file-owner.ts'
 
 const schema = z.object({
   format: z.literal('baton-signed-up-to/1'),

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { giveToOwnerOfFolder } from '../../../platform/files/file-owner.ts'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import { readText } from '../../../platform/text/read-text.ts'
 import { replaceFile } from '../../../setup/identity/durable-file.ts'
-import { giveToOwnerOfFolder } from '../cometbft/file-owner.ts'
 
 /** So few that the file does not reveal a mistyped PIN, which may be close to the right one. */
 const HASH_CHARACTERS = 4

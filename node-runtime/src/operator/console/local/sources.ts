@@ -5,12 +5,13 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { Overview } from '@baton/shared/insight/overview'
 import * as z from 'zod'
 import { rankOf, type Stale } from '../../../api/stale.ts'
+import { arbiterTrust } from '../../../client/api-credentials.ts'
 import type { Endpoint } from '../../../client/endpoint.ts'
 import { AuthorityHttp } from '../../../platform/http/authority-http.ts'
 import { isFromNode } from '../../../platform/http/authority-url.ts'
 import { inert } from '../../../platform/text/inert.ts'
 import { endpointOf } from '../../status/ask-node.ts'
-import { type SurveyOptions, Surveyor } from '../../status/survey.ts'
+import { type Surveyed, type SurveyOptions, Surveyor } from '../../status/survey.ts'
 import type { LocalOverview, Operator } from '../protocol.ts'
 import { overviewSchema } from './overview-schema.ts'
 
@@ -40,6 +41,8 @@ export class Sources {
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
   #tokens: SourcesOptions['tokens']
   #refusal: BatonError | null = null
+  /** What the last look has found. */
+  nodes: readonly Surveyed[] = []
   /** The nodes that answered last time; those that know the present state first. */
   #readers: readonly { readonly url: string; readonly stale: Stale | null }[]
   /** MJ1: the address of the control plane, if it is that of an arbiter node. */
@@ -67,6 +70,7 @@ export class Sources {
     const central = this.#centralOverview().catch((error: Error) => error)
     const given = central.then((answer) => (answer instanceof Error ? null : answer))
     const { asked, nodes, overview } = await this.#surveyor.survey(this.#arbiterNode, given)
+    this.nodes = nodes
     const error = await central.then((answer) => (answer instanceof Error ? answer : null))
     const seeing = nodes.flatMap(({ url, answer }) =>
       answer?.overview ? { url: url!, stale: answer.stale, height: answer.status.height } : [],
@@ -138,10 +142,9 @@ export class Sources {
         remedy: 'start it with --authority-url and --token FILE',
       })
     }
-    const ca = credentials.tls?.ca
     const http = new AuthorityHttp(authorityUrl, {
       token: token.text,
-      ...(ca && { ca }),
+      ...arbiterTrust(authorityUrl, credentials),
       ...(answerMs && { answerMs }),
     })
     try {

@@ -5,9 +5,10 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { memberIn, newestSet, presentIn } from '@baton/shared/formats/members/member-list'
+import { signAsNode } from '../../../setup/identity/access-token.ts'
 import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 import { askNotices, keepNotices } from '../../../setup/identity/known-notices.ts'
-import { type Configured, configureHost } from '../founding/configure-host.ts'
+import { type Configured, configureHost, ownNodeAmong } from '../founding/configure-host.ts'
 import { listedPeers } from '../listed-peers.ts'
 import { type ChangeFile, hashOf } from './change-file.ts'
 
@@ -43,7 +44,10 @@ export async function configureNewcomer(file: ChangeFile, authorityUrl: string, 
     })
   }
   const others = presentIn(set).filter(({ cluster }) => cluster !== member.cluster)
-  const listed = (await Promise.all(others.map(({ cluster }) => client.nodes(cluster)))).flat()
+  const { keys, own } = await ownNodeAmong([member], folder)
+  const sign = () => signAsNode(genesis, { keys, certificateJws: own.certificate })
+  const reader = new IdentityClient(authorityUrl, member.network, { sign })
+  const listed = (await Promise.all(others.map(({ cluster }) => reader.nodes(cluster)))).flat()
   const peers = listed.flatMap(({ node, cluster, peerAddress: address, revoked }) =>
     revoked ? [] : { node, cluster, address },
   )

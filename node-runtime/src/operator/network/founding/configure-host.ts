@@ -30,18 +30,7 @@ export async function configureHost(
   folder: string,
   others: ConfigTextInput['peers'] = [],
 ): Promise<Configured> {
-  const keyFile = join(folder, KEY_FILE)
-  const pair = await readKeyFile(keyFile)
-  const peers = members.flatMap(({ cluster, nodes, certificates }) =>
-    nodes.map((node, at) => ({ ...node, cluster, certificate: certificates[at]! })),
-  )
-  const own = peers.find(({ key }) => key === pair.publicKey)
-  if (own === undefined) {
-    throw new BatonError('IDENTITY_INVALID', `no member has listed the key ${pair.publicKey} of ${keyFile}`, {
-      remedy:
-        'name the folder in which this host has made its key. If the member file has a wrong key, the owner makes a new file',
-    })
-  }
+  const { keys: pair, own, peers } = await ownNodeAmong(members, folder)
   const { node, cluster, site, address, certificate } = own
   const { host, port } = parseAddress(address)!
   const config = {
@@ -59,6 +48,23 @@ export async function configureHost(
   )
   await ensureX509File(join(folder, CERTIFICATE_FILE), certificate, pair)
   return { node, cluster, site, address, configFile: resolve(folder, CONFIG_FILE) }
+}
+
+/** Finds the node of this host by the key in its folder. @throws BatonError IDENTITY_INVALID */
+export async function ownNodeAmong(members: Founding['members'], folder: string) {
+  const keyFile = join(folder, KEY_FILE)
+  const pair = await readKeyFile(keyFile)
+  const peers = members.flatMap(({ cluster, nodes, certificates }) =>
+    nodes.map((node, at) => ({ ...node, cluster, certificate: certificates[at]! })),
+  )
+  const own = peers.find(({ key }) => key === pair.publicKey)
+  if (own === undefined) {
+    throw new BatonError('IDENTITY_INVALID', `no member has listed the key ${pair.publicKey} of ${keyFile}`, {
+      remedy:
+        'name the folder in which this host has made its key. If the member file has a wrong key, the owner makes a new file',
+    })
+  }
+  return { keys: pair, own, peers }
 }
 
 function hasContent(file: string, content: string): boolean {

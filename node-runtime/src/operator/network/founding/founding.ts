@@ -10,13 +10,13 @@ import * as id from '@baton/shared/base/id-schemas'
 import type { PublicKey, SiteId } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
-import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { BOUND_SINCE_RULES } from '@baton/shared/formats/members/member-list'
 import * as z from 'zod'
 import type { FileToWrite } from '../../../platform/files/write-files.ts'
 import { authorityUrlOf } from '../../../platform/http/authority-url.ts'
+import { isLoopback, parseAddress } from '../../../platform/sockets/address.ts'
 import { readPublicFile } from '../../../setup/identity/public-file.ts'
 import {
   MEMBER_FILE_BYTES,
@@ -41,8 +41,8 @@ export interface Founding {
 export interface FoundingTerms extends NetworkTerms {
   readonly authorityUrl: string
   readonly authorityKey: PublicKey
-  /** ID10: replaces the date of genesis, so that a rehearsal has a hash of its own. */
-  readonly rehearsedAt?: string
+  /** ID10: the present time, so that two foundings from the same files are two networks. */
+  readonly createdAt: string
 }
 
 export interface HandedIn {
@@ -62,45 +62,33 @@ const foundingSchema = z.strictObject({
   members: z.array(z.unknown()).min(1).max(LIMITS.clusters),
 })
 
-/** Depends on neither the order of the files nor the clock. @throws BatonError BAD_REQUEST, GENESIS_INVALID */
+/** Does not depend on the order of the files. @throws BatonError BAD_REQUEST, GENESIS_INVALID */
 export function assemble(files: readonly HandedIn[], terms: FoundingTerms): Founding {
-  const { authorityUrl, authorityKey } = terms
+  const { authorityUrl, authorityKey, createdAt } = terms
   checkFiles(files)
   const members = files.map(({ member }) => member).sort((a, b) => (a.cluster < b.cluster ? -1 : 1))
   const problem = addressProblem(authorityUrl) ?? partiesProblem(members, [authorityKey], terms)
   if (problem !== null) {
     throw new BatonError('BAD_REQUEST', problem, { remedy: 'correct the option, or let the member make a new file' })
   }
-  if (terms.rehearsedAt !== undefined && (terms.rules ?? KNOWN_RULES) < BOUND_SINCE_RULES) {
-    throw new BatonError(
-      'BAD_REQUEST',
-      `--rehearsal needs --rules ${BOUND_SINCE_RULES}: earlier rules do not keep two networks apart`,
-      {
-        remedy: 'leave out --rules, or rehearse with member files for another --network',
-      },
-    )
-  }
-  const createdAt = terms.rehearsedAt ?? newestDate(members)
-  const genesis = newGenesis({ network: members[0]!.network, createdAt, authorityKey, clusters: members }, terms)
+  const isOnRealHosts = members.some(({ nodes }) =>
+    nodes.some(({ address }) => !isLoopback(parseAddress(address)!.host)),
+  )
+  const genesis = newGenesis(
+    { network: members[0]!.network, createdAt, authorityKey, clusters: members, isOnRealHosts },
+    terms,
+  )
   return { genesis, authorityUrl, controlPlaneSite: terms.controlPlaneSite as SiteId | undefined, members }
 }
 
-function newestDate(members: readonly MemberFile[]): string {
-  return members
-    .map((member) => member.createdAt)
-    .sort()
-    .at(-1)!
-}
-
 /** ID10: what the members must know if they use their files for more than one network. */
-export function reuseWarnings({ genesis, members }: Founding): readonly string[] {
+export function reuseWarnings({ genesis }: Founding): readonly string[] {
   if ((genesis.rules ?? 1) < BOUND_SINCE_RULES) {
     return [
       `with these rules, proofs and grants of a rehearsal with the same name and keys count in this network. Version ${BOUND_SINCE_RULES} prevents that.`,
     ]
   }
-  if (genesis.createdAt === newestDate(members)) return []
-  return ['this is a rehearsal. For the real network, assemble the files again without --rehearsal.']
+  return []
 }
 
 function checkFiles(files: readonly HandedIn[]): void {

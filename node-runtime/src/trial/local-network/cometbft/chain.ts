@@ -3,7 +3,9 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { LAST_ROUND } from '@baton/shared/core/mastership/signer/sign-gate'
 import { engineProcessOf } from '../../../daemon/engines/cometbft/engine.ts'
+import { writeOrder } from '../../../daemon/engines/cometbft/order-file.ts'
 import type { NodeFiles } from '../../../operator/network/init.ts'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import { pidIn } from '../../../platform/program/pid-file.ts'
@@ -109,8 +111,12 @@ export class CometbftChain {
     const first = this.homes.find((other) => other.validator === validator)!
     const key = join(folder, 'validator.key.json')
     const settings: Record<string, string | readonly string[]> = { kind: 'cometbft', home, key, ...reached }
-    if (founder) copyFileSync(join(first.folder, 'config/priv_validator_key.json'), key)
-    else {
+    if (founder) {
+      copyFileSync(join(first.folder, 'config/priv_validator_key.json'), key)
+      // As `baton cometbft confirm-fenced --signed-up-to 0` does for a key that has signed nothing.
+      makeFolder(files.dataFolder, 0o700)
+      writeOrder(files.dataFolder, { height: 0, round: LAST_ROUND, step: 'precommit' })
+    } else {
       // The other nodes get the key from the founder, and encrypt it.
       const passphrase = join(folder, 'validator.passphrase')
       settings.passphrase = passphrase

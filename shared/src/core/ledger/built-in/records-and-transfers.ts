@@ -13,6 +13,7 @@ import {
   type QueryOutcome,
   type QueryView,
   type StateView,
+  type TipView,
 } from '../../chain/application.ts'
 import type { Transaction, TransactionPart } from '../../chain/types.ts'
 import { OwnedLedger } from '../owned/owned-ledger.ts'
@@ -43,7 +44,8 @@ export class RecordsAndTransfers implements Application {
     return isReadable(key, value)
   }
 
-  check({ sender, action }: TransactionPart, view: StateView): CheckResult {
+  check(part: TransactionPart, view: TipView): CheckResult {
+    const { sender, action } = part
     switch (action.kind) {
       case 'put':
         return checkPut(action, view)
@@ -53,6 +55,10 @@ export class RecordsAndTransfers implements Application {
         return this.#minters.mints(sender, view) ? { ok: true } : notMinter()
       case 'replace-minter':
         return this.#minters.check(sender, action, view)
+      case 'expel':
+      case 'propose':
+        // Earlier rules have no guardians.
+        return (view.rules ?? 1) >= 3 ? this.#owned.check(part, view) : { ok: true }
       default:
         return { ok: true }
     }

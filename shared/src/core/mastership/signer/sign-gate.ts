@@ -65,11 +65,6 @@ export type SignObjection =
  * meanwhile.
  */
 export interface SignerView {
-  /**
-   * If true, the gate assumes that another signer still runs until an operator's order says otherwise, even if the
-   * chain shows no vote of the validator.
-   */
-  readonly awaitsAdoption?: boolean
   readonly signState: () => SignState
   /** Whether this node is a standby whose master has just died, so that it may be master in a moment. */
   readonly isTakingOver: () => boolean
@@ -294,16 +289,14 @@ function* findObjection(view: SignerView, fence: Fence, request: SignRequest): S
   const { last, lost, former } = state
   if (isFarAbove(last, request)) return { kind: 'log-ahead', state, request }
   if (lost) return yield* waitOutLoss(view, fence)
-  const isEmpty = hasNeverSigned(state)
-  const awaitsAdoption = isEmpty && view.awaitsAdoption === true
-  // After a fork, CometBFT's own state file may belong to an earlier chain.
-  const inFile = awaitsAdoption ? null : view.signedInFile(former && state.chain)
-  if (isEmpty && isFarAbove(inFile, request)) return { kind: 'named-ahead', height: inFile!.height, request }
+  const isFirst = hasNeverSigned(state)
   const read = yield* readChain()
-  if (read.signed > Math.max(lastHeight(view), isEmpty ? (inFile?.height ?? 0) : 0))
-    return { kind: 'signed-elsewhere', height: read.signed, isFirst: isEmpty && inFile === null }
-  if (awaitsAdoption) return { kind: 'not-adopted' }
-  // The file is ahead of the log before the first signature, and if CometBFT has signed by itself after a release.
+  if (read.signed > lastHeight(view)) return { kind: 'signed-elsewhere', height: read.signed, isFirst }
+  // SG3: a chain without recent votes of the validator proves nothing, because its old signer may only be slow. So the first signature needs an order.
+  if (isFirst) return { kind: 'not-adopted' }
+  // After a fork, CometBFT's own state file may belong to an earlier chain.
+  const inFile = view.signedInFile(former && state.chain)
+  // The file is ahead of the log if CometBFT has signed by itself after a release.
   const isFileAhead =
     inFile !== null && !isFarAbove(inFile, request) && (last === null || comparePlaces(inFile, last) > 0)
   const unrecorded = isFileAhead ? yield* recordPlace(inFile) : null

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -29,7 +30,7 @@ import javax.net.ssl.SSLContext;
  * A client of a Baton network. Make one, and share it among all threads. Its calls block.
  *
  * <pre>{@code
- * try (BatonClient client = BatonClient.builder(Genesis.read(Path.of("genesis.json"))).nodes("n1:7101", "n2:7101").build()) {
+ * try (BatonClient client = BatonClient.builder(Context.read(Path.of("app.context.json"))).build()) {
  *   Receipt paid = client.execute(Signer.fromFile(Path.of("payer.json")), "order-4711", Action.pay(payee, 125_000, "c1/eur"));
  *   long balance = client.read(Query.balance(payee, "c1/eur").minHeight(paid.height())).value();
  * }
@@ -71,9 +72,18 @@ public final class BatonClient implements AutoCloseable {
     check(!given.nodes.isEmpty(), "nodes: give the address of at least one node");
     Trust trust = new Trust(genesis).with(given.notices, System.currentTimeMillis());
     check(trust.hasChanges(given.notices), "notices: a change of the members has no valid proof. Give all that members() has returned for this network");
-    HttpClient http = Http.client(given.tls, given.proxy);
-    List<Node> all = given.nodes.stream().map(text -> urlOf(text, given.tls != null)).distinct()
-        .map(url -> new Node(url, http, given.token, genesis.suspectAfterMs)).toList();
+    boolean hasTls = given.tls != null || given.context != null && given.context.clusters.get(0).urls().stream().anyMatch(url -> url.startsWith("https:"));
+    // Each cluster has connections of its own, so that its token reaches none but its own nodes.
+    var clients = new HashMap<Context.Cluster, HttpClient>();
+    List<Node> all = given.nodes.stream().map(text -> urlOf(text, hasTls)).distinct().map(url -> {
+      Context.Cluster cluster = given.context == null ? null : given.context.clusterAt(url);
+      boolean isPlain = Http.isPlainToOtherHost(url, given.proxy);
+      check(given.token == null || !isPlain, "token: no token is sent to " + url + ", because others on the way could read it. Use https://");
+      HttpClient http = clients.computeIfAbsent(cluster,
+          its -> Http.client(given.tls != null || its == null ? given.tls : NodeTrust.of(given.context, its), given.proxy));
+      Supplier<String> token = given.token != null ? given.token : () -> cluster == null || isPlain ? null : cluster.token();
+      return new Node(url, http, token, genesis.suspectAfterMs);
+    }).toList();
     nodes = new Nodes(all, genesis, given.attemptMs, given.retryForMs);
     notices = new Notices(trust, nodes, Http.THREADS);
     sealedRecords = new SealedRecords(this, genesis.hash());
@@ -82,6 +92,13 @@ public final class BatonClient implements AutoCloseable {
   /** Begins a client that trusts only this document. */
   public static Builder builder(Genesis genesis) {
     return new Builder(genesis);
+  }
+
+  /** Begins a client with the nodes, the genesis, the trust and the tokens of a context. What the builder is given takes their place. */
+  public static Builder builder(Context context) {
+    Builder builder = new Builder(context.genesis()).nodes(context.clusters.stream().flatMap(cluster -> cluster.urls().stream()).toList());
+    builder.context = context;
+    return builder;
   }
 
   /**
@@ -396,7 +413,8 @@ public final class BatonClient implements AutoCloseable {
     private final Genesis genesis;
     private List<String> nodes = List.of();
     private List<String> notices = List.of();
-    private Supplier<String> token = () -> null;
+    private Context context;
+    private Supplier<String> token;
     private SSLContext tls;
     private ProxySelector proxy;
     private long attemptMs = 5_000;
@@ -420,7 +438,7 @@ public final class BatonClient implements AutoCloseable {
       return this;
     }
 
-    /** For nodes that ask for a token. Each of the nodes gets it. */
+    /** For nodes that ask for a token. Each of the nodes gets it, so they need {@code https://} unless they are on this host. */
     public Builder token(String token) {
       String checked = Node.checkedToken(token);
       return token(() -> checked);
@@ -455,7 +473,7 @@ public final class BatonClient implements AutoCloseable {
 
     /**
      * Reaches the nodes through the HTTP proxies of this selector, such as {@code ProxySelector.of(address)}, or {@code ProxySelector.getDefault()} for
-     * those of the JVM. Default: no proxy, whatever the JVM has. A proxy can read the token for a node without TLS.
+     * those of the JVM. Default: no proxy, whatever the JVM has.
      */
     public Builder proxy(ProxySelector selector) {
       proxy = Objects.requireNonNull(selector, "selector");

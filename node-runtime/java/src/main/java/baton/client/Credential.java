@@ -64,11 +64,14 @@ record Credential(String grant, String certificate) {
     return base;
   }
 
-  private record First(Statement certificate, Value renewUntil) {}
+  record First(Statement certificate, Value renewUntil) {}
+
+  private static First verifyFirst(Statement said, Genesis genesis, Keys keys) {
+    return verifyFirst(said, genesis, keys.ownersOf(said.member()));
+  }
 
   /** ID3: signed by the owner, or with the key of a join token that the owner has signed. */
-  private static First verifyFirst(Statement said, Genesis genesis, Keys keys) {
-    List<Account> owners = keys.ownersOf(said.member());
+  static First verifyFirst(Statement said, Genesis genesis, List<Account> owners) {
     if (said.get("token").isNull()) {
       said.boundTo(genesis).signerAmong(owners);
       return new First(said, said.get("renewUntil"));

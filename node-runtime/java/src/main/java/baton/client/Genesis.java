@@ -16,7 +16,7 @@ public final class Genesis {
   private final String network;
   private final String hash;
 
-  private Genesis(Value document) {
+  Genesis(Value document) {
     if (!"baton-genesis/1".equals(document.get("format").plain())) throw Value.malformed("its format is not baton-genesis/1");
     this.document = document;
     network = document.get("network").id();

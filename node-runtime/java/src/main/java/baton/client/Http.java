@@ -1,7 +1,9 @@
 package baton.client;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.ProxySelector;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,6 +11,7 @@ import java.time.Duration;
 import java.util.Properties;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /** The JDK's HTTP client, and what the settings of the JVM make it do. */
@@ -18,6 +21,7 @@ final class Http {
     thread.setDaemon(true);
     return thread;
   });
+  private static final Pattern LOOPBACK = Pattern.compile("(?i)127(\\.\\d{1,3}){3}|\\[::1\\]|(.+\\.)?localhost");
   private static final String RESEND = "jdk.httpclient.enableAllMethodRetry";
   private static final boolean RESENDS_AT_START = isSet(RESEND);
 
@@ -27,6 +31,14 @@ final class Http {
   }
 
   private Http() {}
+
+  /** API12: whether a request to this address would leave the host unencrypted. */
+  static boolean isPlainToOtherHost(String url, ProxySelector proxy) {
+    URI uri = URI.create(url);
+    if (uri.getScheme().equals("https")) return false;
+    return !LOOPBACK.matcher(uri.getHost()).matches() || proxy != null && proxy.select(uri).stream()
+        .anyMatch(one -> one.address() instanceof InetSocketAddress at && !LOOPBACK.matcher(at.getHostString()).matches());
+  }
 
   /** Each may be null. */
   static HttpClient client(SSLContext tls, ProxySelector proxy) {

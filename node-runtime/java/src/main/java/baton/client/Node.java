@@ -41,6 +41,8 @@ final class Node {
   private static final long PROBE_MS_MIN = 250;
   private static final long LATE_MS_MIN = 100;
   private static final long MEASURE_AGAIN_MS = 4_000;
+  /** Less than the 30 s after which the JDK closes an idle connection. */
+  private static final long READY_MS = 20_000;
   private static final long UNKNOWN_MS = 250;
 
   record Answer(int status, HttpHeaders headers, byte[] body) {
@@ -74,6 +76,7 @@ final class Node {
   private long heardAt = now();
   private long probeDueAt = heardAt;
   private long measureDueAt = heardAt;
+  private long readyDueAt = heardAt;
   private long usualMs = UNKNOWN_MS;
   private long fastestMs = UNKNOWN_MS;
   final SharedAddress shared = new SharedAddress(this);
@@ -238,6 +241,13 @@ final class Node {
       usualMs = usual;
       fastestMs = fastest;
     }
+  }
+
+  /** Keeps a connection open to a node that gets no calls now, so that a failover does not wait for the handshakes of TLS. */
+  synchronized void keepReady() {
+    if (!url.startsWith("https:") || now() < readyDueAt) return;
+    readyDueAt = now() + READY_MS;
+    send("/master", null, PROBE_MS_MAX);
   }
 
   /** No call goes to a node that is avoided, so nothing else would tell that it is back. */

@@ -16,6 +16,8 @@ import java.util.function.Function;
 /** Does the work of a call with one node after the other, until one has done it or the time is over. */
 final class Nodes {
   static final long LOOK_MS = 25;
+  /** The nodes that would take the place of the one in use. */
+  private static final int READY_NODES = 2;
   private static final long NEXT_BLOCK_PAUSE_MS = 100;
   /** A node whose next block is so much later than the heartbeat block lags or lies. */
   private static final long OVERDUE_MS = 2_000;
@@ -91,6 +93,7 @@ final class Nodes {
         try {
           T result = work.apply(new Attempt(node, deadline, isFirst, stale == Stale.HARMLESS, takesStale));
           node.served();
+          all.stream().filter(other -> other != node).limit(READY_NODES).forEach(Node::keepReady);
           return result;
         } catch (UnavailableException | NotProvenException error) {
           if (isStopped()) throw error;

@@ -1,14 +1,15 @@
 /** The node on this host, from its configuration: where to ask without `--url`. */
 
 import { globSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { parse, TomlError } from 'smol-toml'
 import * as z from 'zod'
 import { formatAddress, isWildcard, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
+import { API_CERTIFICATE_FILE } from './api-secrets.ts'
 
-/** Where `baton network init` and the systemd unit put it. */
-const PLACES = ['baton.toml', '/var/lib/baton/*/baton.toml']
+/** Where `baton network init`, the systemd unit and a pod have it. */
+const PLACES = ['baton.toml', '/var/lib/baton/*/baton.toml', '/etc/baton/baton.toml']
 const BAD_LINES_MAX = 8
 
 export interface OwnNode {
@@ -18,6 +19,8 @@ export interface OwnNode {
   /** Undefined: its genesis cannot be read. */
   readonly network: string | undefined
   readonly url: string
+  /** The file with the TLS certificate of its API; null without TLS. */
+  readonly tlsFile: string | null
   /** `host:port` of its API, and for the other nodes. */
   readonly listens: readonly string[]
   /** As configured. `address` is that for other nodes. */
@@ -39,6 +42,7 @@ const schema = z.object({
   certificate: text,
   listen: z.object({ api: z.string(), peer: z.string().optional() }),
   peers: z.array(z.object({ node: text, cluster: text, address: text })).catch([]),
+  api: z.object({ tls: z.boolean().optional(), certificate: z.string().optional() }).catch({}),
   authority: z.object({ url: z.string() }).optional().catch(undefined),
 })
 
@@ -46,17 +50,20 @@ const schema = z.object({
 export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[] {
   return globSync([...places]).flatMap((file) => {
     try {
-      const { node, cluster, data, genesis, key, certificate, listen, peers, authority } = schema.parse(
+      const { node, cluster, data, genesis, key, certificate, listen, peers, api, authority } = schema.parse(
         readable(readText(file)),
       )
       const address = parseAddress(listen.api)
       if (address === null) return []
-      const url = formatAddress(isWildcard(address.host) ? { ...address, host: '127.0.0.1' } : address)
       const absolute = (path: string) => resolve(dirname(file), path)
+      const tlsFile = api.certificate ?? (api.tls ? join(data, API_CERTIFICATE_FILE) : null)
+      const near = formatAddress(isWildcard(address.host) ? { ...address, host: '127.0.0.1' } : address)
+      const url = tlsFile === null ? near : `https://${near}`
       return [
         {
           ...{ file: resolve(file), node, cluster, url, authorityUrl: authority?.url ?? null },
           network: networkIn(absolute(genesis)),
+          tlsFile: tlsFile && absolute(tlsFile),
           listens: [listen.api, listen.peer ?? []].flat(),
           peers,
           dataFolder: absolute(data),

@@ -1,0 +1,80 @@
+/** What a protected API needs from the node's identity: its TLS certificate (ID12), the check of signed tokens (ID11), and the context of this host (ID13). */
+
+import { join } from 'node:path'
+import { messageOf } from '@baton/shared/base/errors'
+import { verifyAccessToken } from '@baton/shared/trust/access-token'
+import { ownerKeysOf } from '@baton/shared/trust/owner-keys'
+import { verifyStatement } from '@baton/shared/trust/statements'
+import { withReserve } from '../../platform/files/reserve.ts'
+import { contextText } from '../../setup/config/context.ts'
+import { NODE_CONTEXT_FILE } from '../../setup/config/context-file.ts'
+import { signAsNode } from '../../setup/identity/access-token.ts'
+import { keepApiCertificate } from '../../setup/identity/api-certificate.ts'
+import { replaceFile } from '../../setup/identity/durable-file.ts'
+import type { Node } from '../node.ts'
+
+const LOOK_MS = 2_000
+/** The tokens of a node end with its certificate, which they contain. */
+const NEVER = Date.UTC(9999, 0)
+
+export function keepApiAccess(node: Node) {
+  const { config, carried, notices, clock, log } = node
+  const { genesis, cluster, dataFolder, api } = config
+  let certified = ''
+  let written = ''
+
+  async function renewCertificate(): Promise<void> {
+    const identity = carried.identity!
+    if (!api.makesCertificate || certified === identity.certificateJws) return
+    await keepApiCertificate(config, identity)
+    certified = identity.certificateJws
+  }
+
+  async function writeContext(): Promise<void> {
+    const identity = carried.identity!
+    const scheme = api.files.certificate === undefined ? 'http' : 'https'
+    const others = (node.state().election.view?.members ?? []).filter((one) => one.node !== config.node && !one.revoked)
+    const urls = others.map(({ apiAddress }) => `${scheme}://${apiAddress}`)
+    const ownerKeys = ownerKeysOf(notices.trust, cluster)
+    const wanted = JSON.stringify([identity.certificateJws, urls, ownerKeys])
+    if (wanted === written) return
+    const sign = (audience: 'api' | 'registry') => signAsNode(genesis, identity, { audience, expiresAt: NEVER })
+    const access = { cluster, urls, ownerKeys, apiToken: await sign('api'), registryToken: await sign('registry') }
+    const text = contextText({ genesis, authorityUrl: config.authorityUrl ?? undefined, clusters: [access] })
+    withReserve(dataFolder, () => replaceFile(join(dataFolder, NODE_CONTEXT_FILE), text, true))
+    written = wanted
+  }
+
+  let lastFailure = ''
+  async function look(): Promise<void> {
+    try {
+      await renewCertificate()
+      await writeContext()
+    } catch (error) {
+      const why = messageOf(error)
+      if (why !== lastFailure)
+        log.error({ event: 'api-files-unwritten', why }, `a file for the API is not up to date: ${why}`)
+      lastFailure = why
+    }
+  }
+
+  const isProtected = Object.keys(api.files).length > 0
+  if (isProtected) node.job({ everyMs: LOOK_MS }, look)
+  return {
+    /** Before the API listens. A certificate that cannot be written stops the start only if there is no earlier one. */
+    prepare: async () => void (isProtected && (await look())),
+    /** Why a signed token is refused, or null. */
+    async checkToken(token: string): Promise<string | null> {
+      const verified = await verifyAccessToken(notices, 'api', token, clock.wallNow())
+      if (verified.ok) {
+        const { cluster: its } = verified.value
+        return its === cluster ? null : `it is for the nodes of ${its}, and this node belongs to ${cluster}`
+      }
+      // A node whose certificate has expired runs on, and its operator must still be able to ask it why.
+      const { keys, certificate } = carried.identity!
+      const own = await verifyStatement('accessToken', token, [keys.publicKey])
+      const isOwn = own.ok && own.payload.audience === 'api' && notices.revocations.of(certificate) === null
+      return isOwn ? null : verified.why
+    },
+  }
+}
