@@ -5,6 +5,7 @@ import type { OwnToken } from '@baton/shared/core/mastership/store'
 import type { SignPlace } from '@baton/shared/formats/log/sign-state'
 import type { Continuation } from '@baton/shared/formats/members/continuation'
 import type { ErrorLists } from '@baton/shared/formats/node-errors'
+import type { KeptView, SignedOffer } from '@baton/shared/formats/registry-memory'
 import type { Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 
 /** An entry of `held.json`. */
@@ -101,6 +102,18 @@ export interface ContinuedAnswers {
   readonly continuation: Continuation
   /** Of the transactions in the last block, from the status of the stalled node. */
   readonly outcomes: readonly string[]
+}
+
+/** What `answers.json` also has from 0.6.0 on. */
+export interface RepairAnswers {
+  readonly repaired: {
+    /** The height of the wrong result. */
+    readonly wrongAt: number
+    /** The name of the folder with the database from before the repair. */
+    readonly evidence: string
+    readonly promised: SignedOffer
+    readonly view: KeptView
+  }
 }
 
 /** What a control plane shows to the holder of a viewer's token. */

@@ -5,7 +5,7 @@ import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
-import type { Answers, FaultAnswers, Held, LaterAnswers, Version4Answers } from './answers.ts'
+import type { Answers, FaultAnswers, Held, LaterAnswers, RepairAnswers, Version4Answers } from './answers.ts'
 import { unpackFolder } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'
 
@@ -30,6 +30,11 @@ export const WITH_VERSION_4 = LATER.filter(
 /** The releases from 0.5.0 on, which have counted errors, given up blocks, and validators without a whole key. */
 export const WITH_FAULTS = WITH_VERSION_4.filter(
   (release): release is typeof release & FaultAnswers => 'errors' in release,
+)
+
+/** The releases from 0.6.0 on, whose nodes repair a wrong result, and keep a view and a promise for their control plane. */
+export const WITH_REPAIRS = WITH_FAULTS.filter(
+  (release): release is typeof release & RepairAnswers => 'repaired' in release,
 )
 
 /** Unpacks one folder of a release below `folder`, and returns its path there. */

@@ -32,6 +32,7 @@ import {
   type FaultAnswers,
   type Held,
   type LaterAnswers,
+  type RepairAnswers,
   type Version4Answers,
 } from './answers.ts'
 import { runControlPlaneCommand } from './control-plane-command.ts'
@@ -40,6 +41,7 @@ import { keepContinuation } from './make-continuation.ts'
 import { keepEnds } from './make-ends.ts'
 import { keepErrors } from './make-errors.ts'
 import { keepLedger } from './make-ledger.ts'
+import { keepRepair } from './make-repair.ts'
 import { keepSigners } from './make-signers.ts'
 import { keepShares, keepStoppedLast, keepValidator } from './make-validator.ts'
 import { packFolder } from './packed.ts'
@@ -74,6 +76,7 @@ const [continued, signers, stoppedLast, ends] = await Promise.all([
   keepStoppedLast(join(out, 'stopped-last'), NOT_KEPT),
   keepEnds(join(out, 'ends')),
 ])
+const repaired = await keepRepair(join(out, 'repaired'), NOT_KEPT)
 // These nodes compare their speeds, so nothing runs beside them.
 const errors = await keepErrors(join(out, 'errors'), NOT_KEPT)
 const network = await E2eNetwork.start({ clusters: [2, 3], majorities: [C2], preset: 'metro' })
@@ -110,7 +113,7 @@ try {
   await baton('backup', '--config', network.node('c2-n2').files.configFile, ...backup)
   await stopNodes()
   const printed = await askCommands()
-  const answers: Answers & LaterAnswers & Version4Answers & FaultAnswers = {
+  const answers: Answers & LaterAnswers & Version4Answers & FaultAnswers & RepairAnswers = {
     ...asked,
     ...(await askControlPlane()),
     publicKeys,
@@ -123,6 +126,7 @@ try {
     stoppedLast,
     ends,
     errors,
+    repaired,
   }
   await baton('control-plane', 'backup', at('control-plane/data'), '--out', at('backup'))
   await stopControlPlane()

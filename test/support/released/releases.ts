@@ -18,6 +18,7 @@ export const RELEASES: readonly [Release, ...Release[]] = [
   { version: '0.3.0', commit: '13d984bc', reports: '0.3.0', rules: 3 },
   { version: '0.4.0', commit: '4976bfc3', reports: '0.4.0', rules: 4 },
   { version: '0.5.0', commit: '937378d0', reports: '0.5.0', rules: 4 },
+  { version: '0.6.0', commit: 'd5005310', reports: '0.6.0', rules: 4 },
 ]
 
 export function isAtLeast({ version }: Release, first: string): boolean {

@@ -1,7 +1,12 @@
 /** What is stored about faults from 0.5.0 on: the errors that an arbiter has counted, and how the last processes of a node have ended. */
 import { memoryOf } from '@baton/shared/core/mastership/registry/planner/memory'
 import { assert, describe, expect, onTestFinished, test } from 'vitest'
-import { lastFailedStart, lastHang, takeDeaths } from '../../../node-runtime/src/daemon/host/last-ends.ts'
+import {
+  lastFailedStart,
+  lastHang,
+  takeCleanStop,
+  takeDeaths,
+} from '../../../node-runtime/src/daemon/host/last-ends.ts'
 import { openSeatStore } from '../../../node-runtime/src/daemon/store/seat-store.ts'
 import { unpackPart, WITH_FAULTS } from '../../support/released/folders.ts'
 import { askKeptAuthority } from '../../support/released/kept-authority.ts'
@@ -30,9 +35,11 @@ describe.each(WITH_FAULTS)('version $version', { timeout: 60_000 }, (release) =>
     expect(memoryOf(registry)).toMatchObject({ ...release.errors.seat, trial: { node: registry.master } })
   })
 
-  test('[HO6] its notes of deaths in a module, of a hang and of a failed start are read', () => {
+  test('[HO6] its notes of deaths in a module, of a hang, of a failed start and of a clean stop are read', () => {
     const folder = unpack('ends')
     const read = { deaths: takeDeaths(folder).all, hang: lastHang(folder), failedStart: lastFailedStart(folder) }
-    expect(read).toEqual(release.ends)
+    const { cleanStop = { at: 0, failing: [] }, ...ends } = release.ends
+    expect(read).toEqual(ends)
+    expect(takeCleanStop(folder)).toEqual(cleanStop)
   })
 })

@@ -1,5 +1,5 @@
 /** What a node stores from 0.4.0 on: a split bucket, agreed modules, a sealed record, and an archive in place of its old blocks. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
@@ -12,6 +12,7 @@ import { exportOf } from '../../../node-runtime/src/daemon/chain/application/loa
 import { readInstalled } from '../../../node-runtime/src/daemon/chain/application/module-folder.ts'
 import { NodeApplications } from '../../../node-runtime/src/daemon/chain/application/node-applications.ts'
 import { isOtherArchive } from '../../../node-runtime/src/daemon/chain/archive/identity.ts'
+import { isInSeries } from '../../../node-runtime/src/daemon/chain/retention/backup-note.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
@@ -19,7 +20,13 @@ import { verifyArchive } from '../../../node-runtime/src/operator/archive/verify
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
 import type { ApplicationModule } from '../../../node-runtime/src/setup/application-module.ts'
 import { CROWD } from '../../support/reference-tree.ts'
-import { unpackPart, unpackReleased, WITH_FAULTS, WITH_VERSION_4 } from '../../support/released/folders.ts'
+import {
+  unpackPart,
+  unpackReleased,
+  WITH_FAULTS,
+  WITH_REPAIRS,
+  WITH_VERSION_4,
+} from '../../support/released/folders.ts'
 import { answerQuery, verifyAnswer } from '../../support/whole-forms.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -123,5 +130,18 @@ test.each(WITH_FAULTS)(
     expect(await isOtherArchive(archive, dataFolder)).toBe(false)
     rmSync(archive, { recursive: true })
     expect(await isOtherArchive(archive, dataFolder)).toBe(true)
+  },
+)
+
+test.each(WITH_REPAIRS)(
+  '[BK9] the series of version $version is recognised, and the backup in it verifies',
+  { timeout: 60_000 },
+  async (release) => {
+    const { genesis, node } = unpackReleased({ ...release, node: 'ledger/c1-n1' }, temporaryFolder())
+    const series = unpackPart(release, 'ledger/series', temporaryFolder())
+    const names = readdirSync(series).filter((name) => isInSeries(`${genesis.network}-${node}`, name))
+    expect(names).toHaveLength(1)
+    const { height } = await verifyFolder(join(series, names[0]!), { genesis, execute: false, progress })
+    expect(height).toBeGreaterThan(release.ledger.modules[1]!.from)
   },
 )

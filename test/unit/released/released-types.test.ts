@@ -74,6 +74,11 @@ function typeArguments(all: string, name: string): string[] {
   return [...texts.map((text) => `<${text}>`), ...(hasDefault ? [''] : [])]
 }
 
+/** The compiler cannot relate two copies of a recursive conditional type while its parameter is open. So an action declares each type of argument that the release has. */
+const VALUE_ARGUMENTS: Readonly<Record<string, string>> = {
+  defineAction: '<{ readonly [Type in released_application.ArgumentType]: Type }>',
+}
+
 /** How a program names each export as a type: a class twice, and a generic type with its arguments. */
 function typeExpressions(types: PublishedTypes, file: string): ((module: string) => string)[] {
   const all = Object.values(types.files).join('\n')
@@ -81,7 +86,9 @@ function typeExpressions(types: PublishedTypes, file: string): ((module: string)
     const isDeclared = (kinds: string, after: string) =>
       new RegExp(`^export (declare )?(${kinds}) ${name}${after}`, 'm').test(all)
     return [
-      ...(isDeclared('class|function|const', '\\b') ? [(module: string) => `typeof ${module}.${name}`] : []),
+      ...(isDeclared('class|function|const', '\\b')
+        ? [(module: string) => `typeof ${module}.${name}${VALUE_ARGUMENTS[name] ?? ''}`]
+        : []),
       ...(isDeclared('class|type|interface', '\\b')
         ? typeArguments(all, name).map((argument) => (module: string) => `${module}.${name}${argument}`)
         : []),
@@ -163,14 +170,17 @@ describe.each(WITH_TYPES)('the published types of version $version', { timeout: 
 describe('the comparison', { timeout: COMPILE_MS_MAX }, () => {
   const released = releasedTypes(WITH_TYPES[0]!)
 
-  function changed(changes: readonly (readonly [from: string, to: string, ...unknown[]])[]): PublishedTypes {
-    const files = { ...released.files }
+  function changed(
+    changes: readonly (readonly [from: string, to: string, ...unknown[]])[],
+    types = released,
+  ): PublishedTypes {
+    const files = { ...types.files }
     for (const [from, to] of changes) {
       const file = Object.keys(files).find((name) => files[name]!.includes(from))
       assert(file !== undefined, from)
       files[file] = files[file]!.replace(from, to.replace('…', from))
     }
-    return { ...released, files }
+    return { ...types, files }
   }
 
   test('allows new names, optional options and arguments, and new fields of answers', () => {
@@ -199,6 +209,15 @@ describe('the comparison', { timeout: COMPILE_MS_MAX }, () => {
     ] as const
     const said = misfits(released, changed(breaks))
     for (const [, , name] of breaks) expect(said).toContain(`_client.${name}: `)
+  })
+
+  test.each([
+    ['flag: boolean;', 'flag: string;'],
+    ['ValueOf<Given> | undefined', '… | null'],
+    ['Record<string, ArgumentType>>>(action', 'Record<string, ArgumentKind>>>(action'],
+  ])('finds a change of `%s` in the arguments of an action', (from, to) => {
+    const withActions = releasedTypes(RELEASES.find(({ version }) => version === '0.6.0')!)
+    expect(misfits(withActions, changed([[from, to]], withActions))).toContain('_application.defineAction<')
   })
 
   test.each(['BlockRange', 'Application'])('finds a new field that a program must give in %s', (name) => {
