@@ -4,7 +4,7 @@
 
   <groupId>baton</groupId>
   <artifactId>baton-client</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <name>Baton client</name>
   <description>Pays, reads with proofs, and follows the chain of a Baton network.</description>
   <licenses>

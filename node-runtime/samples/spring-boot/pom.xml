@@ -16,7 +16,7 @@
     <dependency>
       <groupId>baton</groupId>
       <artifactId>baton-client</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -29,7 +29,7 @@ import javax.net.ssl.SSLHandshakeException;
  */
 final class Node {
   /** CP7. */
-  private static final String USER_AGENT = "baton-java/0.6.0";
+  private static final String USER_AGENT = "baton-java/0.7.0";
   static final int ANSWER_BYTES = 8 * 1024 * 1024;
   private static final int LEDGER_BYTES = 128 * 1024 * 1024;
   private static final Pattern LEDGER_PATH = Pattern.compile("/v1/(blocks|transactions|query)");
