@@ -12,14 +12,15 @@ import { DEFAULT_LIMITS, type MemoryLimits } from '../platform/memory-budget.ts'
 import type { ReportLimit } from '../platform/metrics/table.ts'
 import type { Address } from '../platform/sockets/address.ts'
 import { ConnectionPlaces } from '../platform/sockets/connection-places.ts'
-import { type Access, judgeRequest, whyRefused } from './access/access.ts'
+import { type Access, isHiddenFrom, judgeRequest, whyRefused } from './access/access.ts'
 import { AdmittedConnections } from './access/admitted.ts'
 import { followAuthorities } from './access/client-certificate.ts'
+import { pathOf, withoutReasons } from './access/credentials.ts'
 import { createTlsServer } from './access/tls-server.ts'
 import { type ApiReports, answerError } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { listen } from './listen.ts'
-import { type MainThread, STATE_PATHS } from './main-thread.ts'
+import { type MainThread, STATE_PATHS, type StatePath } from './main-thread.ts'
 import { noRoom, OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
 import { PROBES } from './probes.ts'
@@ -146,7 +147,11 @@ export async function serveApi(
     // Load balancers and monitoring ask every node, so their requests do not need the routes.
     const isRead = request.method === 'GET' || request.method === 'HEAD'
     if (isRead && options.genesis !== undefined) response.setHeader(GENESIS_HEADER, options.genesis)
-    const probe = PROBES.get(`${isRead ? 'GET' : request.method} ${request.url?.split('?', 1)[0]}`)
+    const probe = PROBES.get(`${isRead ? 'GET' : request.method} ${pathOf(request)}`)
+    if (isRead && access !== undefined && isHiddenFrom(access, request)) {
+      const answer = await (probe?.(ports, request) ?? ports.mainThread.state(source, pathOf(request) as StatePath))
+      return send(response, withoutReasons(answer))
+    }
     if (probe !== undefined) return send(response, await probe(ports, request))
     const path = isRead ? STATE_PATHS.find((known) => known === request.url) : undefined
     if (path !== undefined) return send(response, await ports.mainThread.state(source, path))

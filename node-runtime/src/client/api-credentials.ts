@@ -14,7 +14,7 @@ import { provenCluster } from './node-identity.ts'
 export function apiCredentials(
   environment: NodeJS.ProcessEnv = process.env,
 ): Pick<BatonClientOptions, 'token' | 'tls' | 'clusters'> {
-  const { ca, access: clusters, urls } = commandContext(environment)
+  const { ca, access: clusters, urls, isOfHost } = commandContext(environment)
   const read = <Key extends string>(key: Key, variable: string): { readonly [One in Key]?: string } => {
     const file = environment[variable] ?? ''
     return file === '' ? {} : ({ [key]: textOf(file, variable) } as { readonly [One in Key]: string })
@@ -25,7 +25,7 @@ export function apiCredentials(
     ...read('certificate', 'BATON_API_CERTIFICATE'),
     ...read('key', 'BATON_API_KEY'),
   }
-  const hasTls = Object.keys(tls).length > 0 || urls[0]?.startsWith('https:')
+  const hasTls = Object.keys(tls).length > 0 || (urls[0]?.startsWith('https:') ?? !isOfHost)
   return { ...read('token', 'BATON_API_TOKEN_FILE'), ...(hasTls && { tls }), ...(clusters.length > 0 && { clusters }) }
 }
 

@@ -6,7 +6,7 @@ import { Jobs } from '../../platform/jobs.ts'
 import type { ApiSecrets, ApiTexts } from '../../setup/config/api-secrets.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 import { sourceOf } from '../time-slices.ts'
-import { bearerOf, refuseStranger } from './credentials.ts'
+import { bearerOf, isClient, OPEN, pathOf, refuseStranger } from './credentials.ts'
 import { type KnownNames, knownNames, refuseNames } from './names.ts'
 import { SecretsWatch } from './secrets-watch.ts'
 import { type CheckToken, SignedTokens } from './signed-tokens.ts'
@@ -19,6 +19,7 @@ export interface Access {
   readonly secrets: () => ApiSecrets
   /** They count wherever the node takes tokens. */
   readonly signed?: SignedTokens
+  readonly hidesReasons?: boolean
 }
 
 export interface ApiAccess extends Access {
@@ -72,6 +73,7 @@ export async function openAccess(
   return {
     names,
     ...(signed && { signed }),
+    hidesReasons: config.api.hidesReasons === true,
     secrets: () => watch.secrets,
     look: () => watch.look(),
     stop() {
@@ -89,12 +91,18 @@ export function whyRefused(access: Access, request: IncomingMessage): BatonError
 /** `whyRefused` for a new request, whose token may be a signed one that is not known yet. Only that takes a promise. */
 export function judgeRequest(access: Access, request: IncomingMessage): BatonError | null | Promise<BatonError | null> {
   const refusal = whyRefused(access, request)
-  const token = refusal?.code === 'UNAUTHENTICATED' ? bearerOf(request) : undefined
+  const needsToken = refusal === null ? isHiddenFrom(access, request) : refusal.code === 'UNAUTHENTICATED'
+  const token = needsToken ? bearerOf(request) : undefined
   if (access.signed === undefined || token?.split('.').length !== 3) return refusal
   const remedy = 'use the context or the client token of `baton operator create`, from the owner of this cluster'
-  return access.signed
-    .learn(sourceOf(request), token)
-    .then((why) =>
-      why === null ? null : new BatonError('UNAUTHENTICATED', `the token is refused: ${why}`, { remedy }),
-    )
+  const judge = (why: string | null) =>
+    why === null || refusal === null
+      ? null
+      : new BatonError('UNAUTHENTICATED', `the token is refused: ${why}`, { remedy })
+  return access.signed.learn(sourceOf(request), token).then(judge)
+}
+
+/** Whether this is a stranger at an open route, who gets no reasons. */
+export function isHiddenFrom({ hidesReasons, secrets, signed }: Access, request: IncomingMessage): boolean {
+  return hidesReasons === true && OPEN.has(pathOf(request)) && !isClient(secrets(), request, signed)
 }

@@ -5,11 +5,13 @@ import type { IncomingMessage } from 'node:http'
 import { BatonError } from '@baton/shared/base/errors'
 import { isForConsole } from '@baton/shared/insight/console-files'
 import { type ApiSecrets, digestOf } from '../../setup/config/api-secrets.ts'
+import type { Answer } from '../answer.ts'
 import { hasValidCertificate } from './client-certificate.ts'
 import type { SignedTokens } from './signed-tokens.ts'
 
 /** Load balancers have no credentials, and these answers only say whether the node works and as what. */
 export const OPEN = new Set(['/health', '/live', '/ready', '/can-stop', '/master', '/standby'])
+const VERDICTS = ['node', 'role', 'live', 'ready', 'healthy', 'canStop', 'cutOff']
 /** These routes check the token of an operator, in the same header. The pattern is strict, so that no other route matches in another spelling. */
 const OF_OPERATORS = /^\/v1\/networks\/[a-z0-9-]+\/clusters\/[a-z0-9-]+(?:\/explain|\/acts\/[a-z-]+)?$/
 
@@ -20,20 +22,31 @@ export function credentialFor(method: string | undefined, path: string, accept: 
   return OPEN.has(path) || isForConsole(method, path, accept) ? 'none' : 'client'
 }
 
-/** Null when the request may go on. A token or a certificate is enough if the node accepts both. */
-export function refuseStranger(
-  { authorities, tokens }: ApiSecrets,
-  request: IncomingMessage,
-  signed?: Pick<SignedTokens, 'has'>,
-): BatonError | null {
-  const takesCertificates = authorities !== null
-  if (tokens === null && !takesCertificates) return null
-  const path = (request.url ?? '').split('?', 1)[0]!
-  if (credentialFor(request.method, path, request.headers.accept) !== 'client') return null
-  if (takesCertificates && hasValidCertificate(request.socket)) return null
+/** Null when the request may go on. */
+export function refuseStranger(secrets: ApiSecrets, request: IncomingMessage, signed?: Signed): BatonError | null {
+  const { authorities, tokens } = secrets
+  if (isClient(secrets, request, signed)) return null
+  if (credentialFor(request.method, pathOf(request), request.headers.accept) !== 'client') return null
+  return unauthenticated(tokens !== null, authorities !== null, bearerOf(request) !== undefined)
+}
+
+type Signed = Pick<SignedTokens, 'has'>
+
+/** A token or a certificate is enough if the node accepts both. A node that asks for neither takes everybody for a client. */
+export function isClient({ authorities, tokens }: ApiSecrets, request: IncomingMessage, signed?: Signed): boolean {
+  if (tokens === null && authorities === null) return true
+  if (authorities !== null && hasValidCertificate(request.socket)) return true
   const token = bearerOf(request)
-  if (tokens !== null && token !== undefined && (signed?.has(token) || isAccepted(tokens, token))) return null
-  return unauthenticated(tokens !== null, takesCertificates, token !== undefined)
+  return tokens !== null && token !== undefined && (signed?.has(token) || isAccepted(tokens, token))
+}
+
+export function pathOf({ url = '' }: IncomingMessage): string {
+  return url.split('?', 1)[0]!
+}
+
+/** The answer of an open route for a stranger. Its reasons name nodes, addresses and what operators have written. */
+export function withoutReasons({ body, ...answer }: Answer): Answer {
+  return { ...answer, body: JSON.stringify(JSON.parse(body), VERDICTS) }
 }
 
 export function bearerOf({ headers }: IncomingMessage): string | undefined {

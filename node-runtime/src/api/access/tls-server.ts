@@ -58,6 +58,7 @@ export function createTlsServer(
 /** With this code, clients of other members go on with the next node. */
 function plainHttp(): BatonError {
   return new BatonError('UNREACHABLE', 'this port of the node speaks HTTPS, and the request was plain HTTP', {
-    remedy: 'use https://HOST:PORT; baton commands and the client library also need the CA file: BATON_API_CA=FILE',
+    remedy:
+      'use https://HOST:PORT; baton commands and the client library also need a context (BATON_CONTEXT=FILE) or the CA file (BATON_API_CA=FILE)',
   })
 }

@@ -299,6 +299,11 @@ function addKubernetes(program: Command) {
     .option('--storage-class <name>', 'class of local or block volumes (default: that of the cluster)')
     .option('--memory <size>', 'memory of each node (default: 1Gi; 8Gi with the daemon of a chain)')
     .option('--cpu <count>', 'processors that each node requests', '1')
+    .option(
+      '--api-server <networks>',
+      'from where the API server reaches pods, such as 10.0.0.0/28; the network policy lets it ask the nodes for `baton roll`',
+      list,
+    )
     .option('--openshift', 'leave user and group of the pods to OpenShift')
     .option('--authority-ca <file>', "private certificate authority of the control plane's certificate, PEM")
     .option('--authority-key <file>', 'control plane: private key of the authority')

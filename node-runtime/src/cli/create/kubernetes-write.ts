@@ -29,6 +29,7 @@ const FORMS = {
   label: [new RegExp(`^(?:${DOMAIN}/)?${WORD}$`), 'the name of a label'],
   zone: [new RegExp(`^[a-z0-9-]+=${WORD}$`), 'SITE=VALUE, such as x=eu-central-1a'],
   name: [new RegExp(`^${DOMAIN}$`), 'a name in Kubernetes'],
+  cidr: [/^[\da-f.:]+\/\d{1,3}$/i, 'a network such as 10.0.0.0/28'],
   header: [/^[A-Za-z][A-Za-z0-9-]*$/, 'the name of a header'],
 } as const
 
@@ -54,7 +55,8 @@ export function write(folders: readonly string[], options: WriteOptions): void {
     isUserAssigned: options.openshift === true,
     authorityCa: authorityCa === undefined ? null : certificatesIn(authorityCa),
   }
-  const { files, notes } = manifestFiles({ nodes, sizes: sizesOf(nodes, options), controlPlane, placement })
+  const apiServers = (options.apiServer ?? []).map((cidr) => checked('--api-server', cidr, 'cidr'))
+  const { files, notes } = manifestFiles({ nodes, sizes: sizesOf(nodes, options), controlPlane, placement, apiServers })
   writeNewFiles(out, files)
   if (options.json === true) {
     printJson({ folder: out, files: files.map(({ path }) => path), notes })

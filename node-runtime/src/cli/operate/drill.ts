@@ -129,13 +129,13 @@ async function finish(clusters: readonly string[], options: DrillOptions): Promi
   }
   const journal = new Journal(resolve(options.finish!))
   const { settings } = journal.beginning
-  const { url: recordedUrls, ...recorded } = settings
-  const url = options.url ?? recordedUrls
+  const { url: recordedUrls, token: recordedTokens, ...recorded } = settings
+  const [url, token] = [options.url ?? recordedUrls, options.token ?? recordedTokens]
   // Tokens may have expired while the host was lost, and the node that stood for the control plane may be off.
   const { access } = await connect({
     ...recorded,
     authorityUrl: options.authorityUrl ?? settings.authorityUrl,
-    token: options.token ?? settings.token,
+    ...(token !== undefined && { token }),
     ...(url.length > 0 && { url }),
   })
   await takeOver(access, journal, attend(journal, options).tell)

@@ -15,12 +15,15 @@ export interface Deployment {
   readonly sizes: NodeSizes
   readonly controlPlane: ControlPlaneSource | null
   readonly placement: Placement
+  /** The networks from which the API server of Kubernetes reaches pods, in CIDR notation. */
+  readonly apiServers?: readonly string[]
 }
 
 export const SECRETS = 'secrets.yaml'
+const POLICY = 'network-policy.yaml'
 
 /** `notes` are what the operator must still see to. @throws BatonError BAD_REQUEST, and what a folder's files cause */
-export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deployment): {
+export function manifestFiles({ nodes, sizes, controlPlane, placement, apiServers = [] }: Deployment): {
   files: FileToWrite[]
   notes: string[]
 } {
@@ -45,7 +48,7 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
   const all = parts.flatMap(({ manifests }) => manifests)
   checkNames(all)
   const isSecret = ({ kind }: Manifest) => kind === 'Secret'
-  const resources = parts.map(({ path }) => path)
+  const resources = [...parts.map(({ path }) => path), ...(nodes.length === 0 ? [] : [POLICY])]
   const scrapes = [
     ...nodes.map((config) => serviceMonitor(config, namespace)),
     ...clusters.flatMap((config) => clusterScrape(config, namespace) ?? []),
@@ -62,8 +65,8 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
       ? []
       : [
           {
-            path: 'network-policy.yaml',
-            content: yamlOf(clusters.map((config) => networkPolicy(config, namespace, portsOf(config)))),
+            path: POLICY,
+            content: yamlOf(clusters.map((config) => networkPolicy(config, namespace, portsOf(config), apiServers))),
           },
           { path: 'monitoring/operator.yaml', content: yamlOf(scrapes) },
           { path: 'monitoring/rules.yaml', content: yamlOf([alertRules(namespace)]) },
@@ -79,7 +82,13 @@ export function manifestFiles({ nodes, sizes, controlPlane, placement }: Deploym
   )
   const apart =
     controlPlane === null ? [] : ['the control plane needs a host on which no node runs, and waits until there is one']
-  return { files, notes: [...[...ofNodes, ...ofClusters].flatMap(({ notes }) => notes), ...ways, ...apart] }
+  const roll =
+    nodes.length === 0 || apiServers.length > 0
+      ? []
+      : [
+          `${POLICY} keeps the API server from the nodes, and baton roll asks through it: name its addresses with --api-server`,
+        ]
+  return { files, notes: [...[...ofNodes, ...ofClusters].flatMap(({ notes }) => notes), ...ways, ...apart, ...roll] }
 }
 
 function leadsTo({ hostname, port, protocol }: URL, { tls }: ControlPlaneSource, namespace: string): boolean {

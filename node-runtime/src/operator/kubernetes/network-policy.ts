@@ -6,7 +6,12 @@ import { clusterLabels } from './node-manifests.ts'
 import { type Manifest, objectName, type Workload } from './workload.ts'
 
 /** @param config of any node of the cluster @param ports of each of its nodes. OVN-Kubernetes takes no names of ports */
-export function networkPolicy(config: NodeConfig, namespace: string, ports: readonly Workload['ports'][]): Manifest {
+export function networkPolicy(
+  config: NodeConfig,
+  namespace: string,
+  ports: readonly Workload['ports'][],
+  apiServers: readonly string[],
+): Manifest {
   const numbers = (...names: readonly string[]) =>
     [...new Set(ports.flatMap((its) => names.flatMap((name) => its[name] ?? [])))].map((port) => ({ port }))
   const labels = clusterLabels(config)
@@ -16,7 +21,12 @@ export function networkPolicy(config: NodeConfig, namespace: string, ports: read
     { ports: numbers('peer', 'daemon') },
     {
       ports: numbers(API_PORT),
-      from: [{ podSelector: { matchLabels: OF_NODES } }, { podSelector: clients }, { namespaceSelector: clients }],
+      from: [
+        { podSelector: { matchLabels: OF_NODES } },
+        { podSelector: clients },
+        { namespaceSelector: clients },
+        ...apiServers.map((cidr) => ({ ipBlock: { cidr } })),
+      ],
     },
   ]
   return {

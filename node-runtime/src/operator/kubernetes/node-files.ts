@@ -121,6 +121,8 @@ export function nodeFiles(config: NodeConfig, names: readonly string[]): NodeFil
     api: {
       ...table('api'),
       tls: true,
+      // `baton roll` asks through the API server, which passes no token on. The network policy keeps strangers away.
+      explainProbes: true,
       ...(asksNobody && { tokens: TOKENS_FILE.path }),
       ...Object.fromEntries(apiFiles),
       // The certificate that the node makes has these names.

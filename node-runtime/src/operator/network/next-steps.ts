@@ -22,7 +22,7 @@ const NO_CONTROL_PLANE =
   'The network has no control plane, so nothing renews the certificates. They expire after five years: see docs/network/own-arbiter.md.'
 
 /** Lists what was written and what to do next. */
-export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): string {
+export function nextSteps({ genesis, nodes, contextFile }: NetworkFiles, place: Place): string {
   const { folder, authorityUrl } = place
   const rows = nodes.map(({ cluster, node, site, founder, peerAddress, apiAddress }) => [
     cluster,
@@ -60,7 +60,7 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, place: Place): strin
     ],
     [
       `Check the network. ${folder}/${CONTEXT_FILE} has its addresses, and an operator's tokens for a year: keep it secret.`,
-      `       export BATON_CONTEXT=${inFolder(CONTEXT_FILE)}`,
+      `       export BATON_CONTEXT=${shellWord(contextFile)}`,
       '       baton status',
     ],
   ]

@@ -79,7 +79,7 @@ export function resolveConfig(
 }
 
 function resolveApi(
-  { names, tls, certificate, key, clientAuthority, tokens, ...others }: Settings['api'],
+  { names, tls, explainProbes = tls !== true, certificate, key, clientAuthority, tokens, ...others }: Settings['api'],
   dataFolder: string,
 ) {
   const made = tls === true && certificate === undefined ? join(dataFolder, API_CERTIFICATE_FILE) : undefined
@@ -87,7 +87,13 @@ function resolveApi(
     ([, file]) => file !== undefined,
   )
   const files: { readonly [Key in ApiFileKey]?: string } = Object.fromEntries(set)
-  return { ...others, names: names ?? null, files, ...(made !== undefined && { makesCertificate: true }) } as const
+  return {
+    ...others,
+    names: names ?? null,
+    ...(!explainProbes && { hidesReasons: true }),
+    files,
+    ...(made !== undefined && { makesCertificate: true }),
+  } as const
 }
 
 function resolveRetention({ keep, keepSize }: Settings['history']) {

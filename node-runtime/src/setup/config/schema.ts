@@ -84,6 +84,8 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
       key: path.optional(),
       clientAuthority: path.optional(),
       tokens: path.optional(),
+      /** API12: probes also tell clients without a token why. Default: only where `tls` is not set. */
+      explainProbes: flag.optional(),
     }),
     /** The control plane, if the network has one. */
     authority: z.strictObject({ url: url.transform(withoutEndSlash) }).optional(),
