@@ -1,10 +1,7 @@
 /** SP4: how long this thread has been blocked by the disk. It is neither idle then, nor at work. */
 
-/** A disk that blocks the thread for this part of the time holds the node up, however few of its commits are slow. */
-const STALLING_PART = 1 / 4
-
 let blockedMs = 0
-let lately = { since: 0, sumMs: 0, longestMs: 0 }
+let listener: (ms: number) => void = () => undefined
 
 /**
  * Runs `work`, which blocks until the disk has synced. Calls must not nest.
@@ -18,8 +15,7 @@ export function waitForDisk(work: () => void, injectMs = 0): void {
   } finally {
     const ms = performance.now() - started
     blockedMs += ms
-    lately.sumMs += ms
-    lately.longestMs = Math.max(lately.longestMs, ms)
+    listener(ms)
   }
 }
 
@@ -28,9 +24,7 @@ export function diskWaitMs(): number {
   return blockedMs
 }
 
-/** The longest wait since the last call; null unless the waits have held the node up. */
-export function takeDiskStallMs(now: number): number | null {
-  const { since, sumMs, longestMs } = lately
-  lately = { since: now, sumMs: 0, longestMs: 0 }
-  return sumMs > STALLING_PART * (now - since) ? longestMs : null
+/** Calls `next` with each wait of this thread, in place of an earlier listener. */
+export function onDiskWait(next: typeof listener): void {
+  listener = next
 }

@@ -4,7 +4,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import { VOTES_SEEN_SINCE } from '@baton/shared/formats/peer-messages'
-import { takeDiskStallMs } from '../../platform/disk-wait.ts'
+import { onDiskWait } from '../../platform/disk-wait.ts'
 import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
 import { PINGS } from '../../platform/round-trip.ts'
 import type { Engine } from '../engines/engine.ts'
@@ -21,6 +21,7 @@ export function measureSpeed(
   const processor = new ProcessorWait()
   const unserved = probeApis(node)
   node.on('committed', (ms, waitedMs) => commits.add({ at: node.clock.now(), ms, waitedMs }))
+  onDiskWait((ms) => commits.blocked(ms))
   node.job({ everyMs: PROBE_MS }, () => {
     // Stalls of the disk count here too, so that they are found while no other node has a figure for its disk. Otherwise the disk is named first.
     processor.probe(node.clock.now())
@@ -33,10 +34,9 @@ export function measureSpeed(
       const ms = links.roundTripMs(peer, PINGS)
       return ms === null ? [] : [[peer, ms] as const]
     })
-    const [commitMs, stallMs] = [commits.diskMs(node.clock.now()), takeDiskStallMs(node.clock.now())]
     node.enqueue({
       kind: 'measured',
-      diskMs: stallMs === null ? commitMs : Math.max(commitMs ?? 0, stallMs),
+      diskMs: commits.diskMs(node.clock.now()),
       processorMs: processor.takeMs(),
       lateMs: node.lateness.ms(node.clock.now()),
       roundTripsMs: new Map(roundTrips),

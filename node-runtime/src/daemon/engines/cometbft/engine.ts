@@ -56,8 +56,6 @@ export interface CometbftPorts
    * Called for each decided block that this node has signed a vote for. `counted`: the block's commit has that vote.
    */
   readonly voted: (counted: boolean) => void
-  /** Called when the last request, which was refused, has been signed after all. */
-  readonly signedLate: () => void
   /** Called when a block has evidence that a validator has signed twice. */
   readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
   /** The engines of the other nodes of the cluster, if this one can be compared with them now. */
@@ -205,7 +203,18 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         ? Promise.resolve('the engine is cut off from its chain')
         : remote && screen({ chain: remote.chain, ...heights }, message)
     const common = { key, signing, ask, votes: recentVotes, screen: checks }
-    const unasked = cometbftSigner({ ...common, onAnswered: () => undefined })
+    const extensions = new VoteExtensions(this.#url)
+    const answered: SignerPorts['onAnswered'] = (request, answer, ms, isLogged) => {
+      this.#standstill.asked(request.round, answer.signs ? null : request.height)
+      // A vote that the holders of shares have failed to sign counts as missed.
+      if (isLogged) this.#votes.signed(request)
+      if (answer.signs && request.step === 'prevote' && isSigningCostly())
+        setTimeout(() => extensions.read(request.height), AFTER_PREVOTE_MS).unref()
+      onAnswered(request, answer, ms, isLogged)
+    }
+    // A late signature counts as an answer only once the daemon has it. Until then its request stays refused.
+    const undelivered = new Map<string, Parameters<typeof answered>>()
+    const unasked = cometbftSigner({ ...common, onAnswered: (...made) => void undelivered.set(made[0].step, made) })
     const stranded = new StrandedVotes({
       recent: recentVotes,
       ruleFor,
@@ -216,14 +225,10 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       shown: this.#ports.strandedElsewhere,
       listenAddress: () => (remote === null ? homeAt(this.#ports.config.home).p2p.laddr : null),
       onHanded: () => this.#standstill.helped(),
-      onSignedLate: ({ round }) => {
-        this.#standstill.asked(round)
-        this.#ports.signedLate()
-      },
+      onSignedLate: ({ step }) => answered(...undelivered.get(step)!),
       log,
     })
     this.#stranded = stranded
-    const extensions = new VoteExtensions(this.#url)
     this.#signer = new SignerLink({
       address: this.#address,
       answer: stranded.inTurnWith(
@@ -231,14 +236,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
           ...common,
           reportedKey: () => this.#blockSync.shown(key),
           hasNoExtensions: (height) => extensions.areOffAt(height),
-          onAnswered: (request, answer, ms, isLogged) => {
-            this.#standstill.asked(request.round, answer.signs ? null : request.height)
-            // A vote that the holders of shares have failed to sign counts as missed.
-            if (isLogged) this.#votes.signed(request)
-            if (answer.signs && request.step === 'prevote' && isSigningCostly())
-              setTimeout(() => extensions.read(request.height), AFTER_PREVOTE_MS).unref()
-            onAnswered(request, answer, ms, isLogged)
-          },
+          onAnswered: answered,
         }),
       ),
       lost: () => {

@@ -84,7 +84,6 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
     },
-    signedLate: () => refusal.forget(),
     changed,
     // A process that waits for its signature falls behind through no fault of its own, so do not compare heights then.
     others: () => (requests.isWaiting ? [] : others()),

@@ -106,11 +106,9 @@ export class StrandedVotes {
     }
     const isGiven = await this.#give('late', decided + 1, [refused])
     if (!isGiven || this.#asked === null || this.#asked.bytes !== chosen) return
-    const request = requestIn(this.#asked.bytes)
-    // The daemon may have dropped the vote. `look` would see that, but not at the first block of a chain that begins above 1: there a restart must help.
-    if (request.height > decided + 1) return
+    // If the daemon has dropped the vote, `look` sees that.
     this.#asked.isGiven = true
-    this.#ports.onSignedLate(request)
+    this.#ports.onSignedLate(requestIn(this.#asked.bytes))
   }
 
   /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
@@ -133,7 +131,8 @@ export class StrandedVotes {
     if (!isKnown) this.#last = place && { place, since: performance.now() }
     if (place === null || performance.now() - this.#last!.since < ON_THE_WAY_MS) return null
     // The old daemon may have decided this height alone, with a precommit that nobody else has.
-    if (place.height === decided + 2) return this.#ports.recent.at(decided + 1).at(-1)?.request ?? null
+    const before = this.#ports.recent.at(decided + 1).at(-1)?.request ?? null
+    if (place.height === decided + 2 && (decided > 0 || before !== null)) return before
     if (place.step !== 'proposal') return place
     return place.round === 0 ? null : { ...place, round: place.round - 1, step: 'precommit' }
   }
@@ -142,11 +141,13 @@ export class StrandedVotes {
   async look(decided: number, isMaster: boolean): Promise<void> {
     const { url, address } = this.#ports
     const place = this.#overdue(decided)
-    const seen = place?.height === decided + 1 ? await undecidedVotesOf(url, address).catch(() => null) : null
+    // A chain without blocks may begin at any height, and the daemon then says which one it is deciding.
+    const mayBeOpen = place !== null && (decided === 0 || place.height === decided + 1)
+    const seen = mayBeOpen ? await undecidedVotesOf(url, address).catch(() => null) : null
     const lacks =
       seen !== null && seen.height === place?.height && (seen.own === null || comparePlaces(seen.own, place) < 0)
     this.#lacksVote = lacks && seen.hasOthers
-    if (lacks && isMaster) await this.#hand(decided + 1)
+    if (lacks && isMaster) await this.#hand(seen.height)
     else if (isMaster && place !== null && seen?.height === place.height && seen.stuckIn === place.round)
       await this.#giveUpRound(place)
   }
@@ -205,7 +206,7 @@ export class StrandedVotes {
       log.info({ event, height }, `at height ${height}, the engine has got ${what}`)
       return true
     } catch (error) {
-      const sentence = `at height ${height}, the engine has not got ${what} (${(error as Error).message}): a chain that needs this validator may wait until the engine has started again, or that of an earlier master has peers again`
+      const sentence = `at height ${height}, the engine did not take ${what} (${(error as Error).message}). A chain that needs this validator waits for that vote. If it stays at this height, run on this host: baton cometbft restart`
       log.warn({ event: 'engine-votes-refused', height }, sentence)
       return false
     }
