@@ -238,7 +238,7 @@ export const operatorToken = z.object({
   expiresAt: id.unixMs,
 })
 
-const accessToken = operatorToken
+export const accessToken = operatorToken
   .omit({ role: true, issuedAt: true })
   .extend({ audience: z.enum(['api', 'registry']), certificate: id.jws.optional() })
 
