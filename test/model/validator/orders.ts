@@ -78,7 +78,6 @@ export function searchOrders({ heights, orders, without }: OrdersBounds, reached
 function startGate() {
   let now: Ask
   const gate = new SignGate({
-    awaitsAdoption: true,
     signState: () => now.state,
     isTakingOver: () => false,
     hasFenced: () => null,

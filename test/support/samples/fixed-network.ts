@@ -144,6 +144,13 @@ export const PAYLOADS: StatementPayloads = {
     issuedAt: ISSUED,
     expiresAt: (ISSUED + 86_400_000) as UnixMs,
   },
+  accessToken: {
+    ...inCluster,
+    name: 'payments',
+    audience: 'api',
+    id: 'client-1',
+    expiresAt: (ISSUED + 86_400_000) as UnixMs,
+  },
   joinRequest: { ...inCluster, node: C1A, certificate: OPAQUE_JWS, at: ISSUED },
   renewal: {
     ...inCluster,

@@ -19,6 +19,7 @@ export const SIGNERS = {
   joinToken: OWNER_C1,
   order: AUTHORITY,
   operatorToken: OWNER_C1,
+  accessToken: OWNER_C1,
   joinRequest: NODE,
   renewal: NODE,
   renewedCertificate: AUTHORITY,

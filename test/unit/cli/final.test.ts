@@ -4,7 +4,7 @@ import type { Notice } from '@baton/shared/trust/notices'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { mayEnd } from '../../../node-runtime/src/cli/owner/notices/final.ts'
 import { whatEnds } from '../../../node-runtime/src/cli/owner/notices/what-ends.ts'
-import { plainHttpWarning } from '../../../node-runtime/src/cli/plain-http.ts'
+import { refusePlainToken } from '../../../node-runtime/src/platform/http/plain-http.ts'
 import type { ListedNode, ListedNodes } from '../../../node-runtime/src/setup/identity/identity-client.ts'
 
 const KEY = (await generateKeyPair()).publicKey
@@ -107,9 +107,9 @@ describe('a final command', () => {
   })
 })
 
-it('[CLI11, ID7] an operator token that leaves the host over plain http causes a warning', () => {
-  const warned = ['http://baton.example.org', 'http://10.0.0.1:7101', 'http://127.example.org']
-  const silent = ['https://baton.example.org', 'http://127.0.0.1:8787/x', 'http://[::1]:1', 'http://localhost:8787']
-  for (const url of warned) expect(plainHttpWarning(url)).toContain(`unencrypted to ${url}`)
-  for (const url of silent) expect(plainHttpWarning(url)).toBeNull()
+it('[CLI11, ID7] no token leaves the host over plain http', () => {
+  const refused = ['http://baton.example.org', 'http://10.0.0.1:7101', 'http://127.example.org']
+  const allowed = ['https://baton.example.org', 'http://127.0.0.1:8787/x', 'http://[::1]:1', 'http://localhost:8787']
+  for (const url of refused) expect(() => refusePlainToken(url)).toThrow(`no token is sent to ${url}`)
+  for (const url of allowed) refusePlainToken(url)
 })

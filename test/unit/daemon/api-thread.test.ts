@@ -67,6 +67,7 @@ async function running(
     log: changes.log ?? ignore,
     refused: ignore,
     reached: ignore,
+    checkToken: async () => 'it is unknown',
     filesInUse: ignore,
     noteWork: ignore,
     blockDamaged: ignore,

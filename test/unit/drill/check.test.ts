@@ -69,7 +69,10 @@ test('[DR7] reads the layout of a founding, which does not say who only dials', 
   const members = await Promise.all([member('c1'), member('c2', 'yz'), member('c3', 'zxy', { arbiter: 'majority' })])
   const terms = { authorityUrl: 'https://baton.example.org', authorityKey: (await keyOf('authority')).publicKey }
   const files = members.map((one) => ({ file: one.cluster, member: one }))
-  writeNewFiles(out, foundingFiles(assemble(files, { ...terms, controlPlaneSite: 'outside' })))
+  writeNewFiles(
+    out,
+    foundingFiles(assemble(files, { ...terms, controlPlaneSite: 'outside', createdAt: '2026-01-01T00:00:00.000Z' })),
+  )
   const overview = overviewOfLayout(await readLayout(out))
   expect(overview.dialers).toBeUndefined()
   expect(fatal(overview)).toEqual(
@@ -119,7 +122,10 @@ test('[DR7] three arbiter nodes pass with a warning at three sites, and fail at 
     const members = await Promise.all(['c1', 'c2'].map((name) => member(name, sites, { arbiter: 'majority' })))
     const files = members.map((one) => ({ file: one.cluster, member: one }))
     const terms = { authorityUrl: 'https://baton.example.org', authorityKey: (await keyOf('authority')).publicKey }
-    writeNewFiles(out, foundingFiles(assemble(files, { ...terms, controlPlaneSite: 'outside' })))
+    writeNewFiles(
+      out,
+      foundingFiles(assemble(files, { ...terms, controlPlaneSite: 'outside', createdAt: '2026-01-01T00:00:00.000Z' })),
+    )
     printed.mockClear()
     await networkCheck(out, {} as never)
   }

@@ -39,7 +39,7 @@ class Master {
   readChain = async () => ({ date: 0, ...this.chain })
   readonly signer: ClusterSigner
 
-  constructor(state: SignState, awaitsAdoption = false) {
+  constructor(state: SignState) {
     this.state = state
     this.signer = new ClusterSigner({
       state: () =>
@@ -62,7 +62,6 @@ class Master {
           return { signs: true, date: new Uint8Array() }
         },
       },
-      awaitsAdoption,
       home: folder,
       dataFolder: folder,
       behind: () => this.behind,
@@ -83,8 +82,9 @@ class Master {
   }
 }
 
-test('[SG3] a new validator signs at once, but not while its engine lacks blocks', async () => {
+test('[SG3] a new validator signs after its first order, but not while its engine lacks blocks', async () => {
   const master = new Master(NOTHING_SIGNED)
+  writeOrder(folder, at(0))
   master.behind = 'it fetches blocks'
   expect(await master.check(at(1))).toContain('it fetches blocks')
   master.behind = null
@@ -101,12 +101,14 @@ test('[SG3] a validator that signs elsewhere gets no signature until an operator
   expect(readOrder(folder)).toBeNull()
 })
 
-test('[SG3] the signer’s own file counts for a validator that comes under Baton with its folder', async () => {
+test('[SG3] the signer’s own file is no order, and counts after one', async () => {
   writeFileSync(join(folder, 'data/priv_validator_state.json'), '{"height":"19","round":1,"step":3}')
   const master = new Master(NOTHING_SIGNED)
-  master.chain = { height: 20, signed: 19 }
-  expect(await master.check(at(21))).toBeNull()
-  expect(master.told).toEqual([{ height: 19, round: 1, step: 'precommit' }])
+  master.chain = { height: 21, signed: 18 }
+  expect(await master.check(at(22))).toContain('run baton cometbft adopt')
+  writeOrder(folder, at(18))
+  expect(await master.check(at(22))).toBeNull()
+  expect(master.told).toEqual([at(18), { height: 19, round: 1, step: 'precommit' }])
 })
 
 test('[SG3, RG6] a cluster that has lost its log votes from the second height on, once no other signer is left', async () => {
@@ -177,9 +179,9 @@ test('[SG3] a chain that cannot be read stops the signatures with one warning, a
   expect([master.warnings.length, master.signer.needsOperator()]).toEqual([1, false])
 })
 
-test('[SG3] a cluster that awaits adoption signs nothing without an order, although the chain shows no vote of the validator', async () => {
+test('[SG3] a cluster that has never signed signs nothing without an order, although the chain shows no vote of the validator', async () => {
   writeFileSync(join(folder, 'data/priv_validator_state.json'), '{"height":"3","round":1,"step":3}')
-  const master = new Master(NOTHING_SIGNED, true)
+  const master = new Master(NOTHING_SIGNED)
   expect(await master.check(at(21))).toContain('has not taken over from the old signer: run baton cometbft adopt')
   expect([master.told, master.signer.needsOperator()]).toEqual([[], true])
   writeOrder(folder, at(0))
@@ -235,6 +237,6 @@ test('[SG6] only a height that counts as signed to its end is closed', () => {
 })
 
 test('[SG3, SG11] a fork is no adoption', async () => {
-  const master = new Master({ ...NOTHING_SIGNED, chain: 'new', former: [{ ...NOTHING_SIGNED, chain: 'old' }] }, true)
+  const master = new Master({ ...NOTHING_SIGNED, chain: 'new', former: [{ ...NOTHING_SIGNED, chain: 'old' }] })
   expect(await master.check({ ...at(21), chain: 'new' })).toContain('has not taken over from the old signer')
 })

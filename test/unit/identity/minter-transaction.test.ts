@@ -1,11 +1,10 @@
-import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
 import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height } from '@baton/shared/base/ids'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import type { OwnerRotation } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
-import { minterLine } from '../../../node-runtime/src/setup/identity/minter-transaction.ts'
+import { minterTransaction } from '../../../node-runtime/src/setup/identity/minter-transaction.ts'
 import { C1, HASH_A, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../support/samples/fixed-network.ts'
 
 const [from, to] = [OWNER_C1.publicKey, OUTSIDER.publicKey]
@@ -16,9 +15,9 @@ test('[LE13] the new key becomes minter with a transaction of either format, alw
   const formats = [null, { genesis: HASH_A, until: 5_000 as Height }]
   const [first, second] = await Promise.all(
     formats.map(async (validity) => {
-      const line = await minterLine(rotation, sign, validity)
-      expect(await minterLine(rotation, sign, validity)).toBe(line)
-      const decoded = decodeSigned(sha256, fromBase64Url((JSON.parse(line) as { signed: string }).signed)!)
+      const signed = await minterTransaction(rotation, sign, validity)
+      expect(await minterTransaction(rotation, sign, validity)).toEqual(signed)
+      const decoded = decodeSigned(sha256, signed)
       return decoded.ok ? decoded.value.transaction : null
     }),
   )
@@ -29,5 +28,5 @@ test('[LE13] the new key becomes minter with a transaction of either format, alw
 
 test('[LE13] another key than the old one cannot sign it', async () => {
   const other = (message: Uint8Array) => signEd25519(OWNER_C2.privateKey, message)
-  await expect(minterLine(rotation, other, null)).rejects.toThrow('must sign this transaction')
+  await expect(minterTransaction(rotation, other, null)).rejects.toThrow('must sign this transaction')
 })

@@ -41,6 +41,7 @@ const parties = {
   createdAt: '2026-01-01T00:00:00.000Z',
   authorityKey: (await keyOf('authority')).publicKey,
   clusters: [await member('c1'), await member('c2'), await member('c3'), await member('c4')],
+  isOnRealHosts: true,
 }
 const GENESIS = newGenesis(parties, {})
 const { trust } = await verifiedNotices(GENESIS, [])

@@ -33,6 +33,7 @@ let paths = 0
 const freshPath = () => join(folder, String(paths++))
 
 const TERMS: FoundingTerms = {
+  createdAt: '2026-01-01T00:00:00.000Z',
   controlPlaneSite: OUTSIDE,
   authorityUrl: 'https://baton.example.org',
   authorityKey: (await keyOf('authority')).publicKey,
@@ -149,16 +150,15 @@ test('[FO2] the same files give the same bytes in any order, and read back', asy
   for (const own of FOUR) requireMember(founding, { file: 'own', member: own })
 })
 
-test('[ID10] a rehearsal from the same files has another genesis, and its members are told', () => {
-  const rehearsedAt = '2031-01-01T00:00:00.000Z'
-  const [real, rehearsal] = [assembled(FOUR), assembled(FOUR, { rehearsedAt })]
-  expect(rehearsal.genesis).toEqual({ ...real.genesis, createdAt: rehearsedAt })
-  expect([real, rehearsal, assembled(FOUR, { rules: 3 })].map((one) => reuseWarnings(one).join())).toEqual([
+test('[ID10] a later founding from the same files has another genesis, and the members are told if that does not keep them apart', () => {
+  const createdAt = '2031-01-01T00:00:00.000Z'
+  const [first, later] = [assembled(FOUR), assembled(FOUR, { createdAt })]
+  expect(later.genesis).toEqual({ ...first.genesis, createdAt })
+  expect([first, later, assembled(FOUR, { rules: 3 })].map((one) => reuseWarnings(one).join())).toEqual([
     '',
-    expect.stringContaining('this is a rehearsal'),
+    '',
     expect.stringContaining('Version 4 prevents that'),
   ])
-  expect(() => assembled(FOUR, { rehearsedAt, rules: 3 })).toThrow('--rehearsal needs --rules 4')
 })
 
 test.each<[string, Changes]>([

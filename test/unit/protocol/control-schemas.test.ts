@@ -197,5 +197,6 @@ test('the schemas have exactly the types of the interfaces (checked by the compi
   expectTypeOf<Parsed<typeof statements.order>>().toEqualTypeOf<StatementPayloads['order']>()
   expectTypeOf<Parsed<typeof statements.answer>>().toEqualTypeOf<StatementPayloads['answer']>()
   expectTypeOf<Parsed<typeof statements.memberFile>>().toEqualTypeOf<StatementPayloads['memberFile']>()
+  expectTypeOf<Parsed<typeof statements.accessToken>>().toEqualTypeOf<StatementPayloads['accessToken']>()
   expectTypeOf<keyof typeof statements>().extract<StatementKind>().toEqualTypeOf<StatementKind>()
 })
