@@ -91,7 +91,7 @@ export class World {
 
   /** Writes the files of the network. @param prepare may add to them */
   async found(prepare: (nodes: readonly HostFiles[]) => Promise<void>): Promise<void> {
-    const { sizes, arbiter, from, isValidator, durability = isValidator ? 'required' : undefined } = this.layout
+    const { sizes, arbiter, from, isValidator, durability = isValidator ? 'required' : 'preferred' } = this.layout
     const release = RELEASES.find(({ version }) => version === from)
     if (from !== undefined && release === undefined) throw new Error(`${from} is no release`)
     const policy = `${this.folder}.policy.json`
@@ -102,7 +102,8 @@ export class World {
       ...['--layout', 'custom', '--clusters', Object.keys(sizes).join(), '--sites', 'x,y,z', '--preset', 'metro'],
       ...['--policy', policy, '--rules', String(release?.rules ?? 4)],
       ...(arbiter === undefined ? [] : ['--majority', arbiter]),
-      ...(durability === undefined ? [] : ['--durability', durability]),
+      // Its default would be for three nodes, of which some are left out below.
+      ...['--durability', durability],
     )
     system('chmod', '755', this.folder, this.path('nodes'))
     mkdirSync(this.path('logs'))
