@@ -72,7 +72,7 @@ groups:
     rules:
       # Made from the table of alerts (docs/reference/alerts.md in the manual).
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|members-stuck|memory-short|missed-blocks|module-ended-node|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|state-repaired|timing-tight|votes-unknown|webhook-stuck"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|members-stuck|memory-short|missed-blocks|module-ended-node|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|state-repaired|timing-tight|votes-unknown|webhook-stuck"}) == 1
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
@@ -84,7 +84,7 @@ groups:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
       - alert: BatonWorkStuck
-        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|relay-stuck|reload-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
+        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
         for: 1m
         labels: { severity: warn }
         annotations:
