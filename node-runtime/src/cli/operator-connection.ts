@@ -10,6 +10,7 @@ import { reasonOf } from '../platform/files/file-error.ts'
 import { authorityUrlOf } from '../platform/http/authority-url.ts'
 import { printWarning } from '../platform/program/command-io.ts'
 import { readText } from '../platform/text/read-text.ts'
+import { loadGenesis } from './genesis-option.ts'
 import type { OperatorOptions } from './options.ts'
 import { tokenWarning } from './token-warning.ts'
 
@@ -29,6 +30,8 @@ export interface Connection {
 /** What a command is about. With the tokens of several clusters, that chooses one. */
 export type About = { readonly cluster: string } | { readonly node: string }
 
+type Named = { readonly authorityUrl?: string | undefined }
+
 const NO_TOKEN =
   'set BATON_CONTEXT, give --token FILE or set BATON_OPERATOR_TOKEN_FILE; the owner creates both files with `baton operator create`'
 
@@ -38,22 +41,26 @@ export async function connected<Result>(
   options: OperatorOptions,
   work: (connection: Connection) => Promise<Result>,
 ): Promise<Result> {
-  const url = namedAuthorityUrl(options)
-  if (url !== undefined || commandContext().urls.length === 0) authorityUrlOf(url ?? '')
-  const held = await tokenFor(about, requireTokens(options.token === undefined ? undefined : [options.token]), url)
+  if (options.authorityUrl !== undefined || commandContext().urls.length === 0)
+    authorityUrlOf(namedAuthorityUrl(options) ?? '')
+  const tokens = requireTokens(options.token === undefined ? undefined : [options.token])
+  const held = await tokenFor(about, tokens, options)
   const warning = tokenWarning(held.operator, Date.now())
   if (warning !== null) printWarning(warning, options)
-  const connection = connect(await arbiterUrl(url, held), held)
+  const connection = connect(await arbiterUrl(namedAuthorityUrl(options, held), held), held)
   return work(connection).finally(() => connection.client.close())
 }
 
-/** Undefined if nothing names a control plane. */
-export function namedAuthorityUrl({
-  authorityUrl,
-}: {
-  readonly authorityUrl?: string | undefined
-}): string | undefined {
-  return authorityUrl ?? (process.env.BATON_AUTHORITY_URL || commandContext().authorityUrl)
+/**
+ * Undefined if nothing names a control plane. That of the context gets no token of a cluster that is its own arbiter: it could use the token there.
+ */
+export function namedAuthorityUrl({ authorityUrl }: Named, held?: HeldToken): string | undefined {
+  const named = authorityUrl ?? (process.env.BATON_AUTHORITY_URL || undefined)
+  if (named !== undefined) return named
+  const { authorityUrl: ofContext, genesisFile } = commandContext()
+  if (ofContext === undefined || genesisFile === undefined || held === undefined) return ofContext
+  const entry = loadGenesis(genesisFile).clusters.find(({ cluster }) => cluster === held.operator.cluster)
+  return entry?.arbiter === undefined ? ofContext : undefined
 }
 
 /** MJ1: without a control plane, the first node of the token's cluster that answers. @throws BatonError BAD_REQUEST, UNREACHABLE */
@@ -81,11 +88,11 @@ function connect(named: string, { text: token, operator }: HeldToken): Connectio
 }
 
 /** If none fits, the first: the arbiter's refusal then says what is wrong. */
-async function tokenFor(about: About, tokens: readonly HeldToken[], url: string | undefined): Promise<HeldToken> {
+async function tokenFor(about: About, tokens: readonly HeldToken[], options: Named): Promise<HeldToken> {
   if ('cluster' in about || tokens.length === 1)
     return tokens.find(({ operator }) => 'cluster' in about && operator.cluster === about.cluster) ?? tokens[0]!
   for (const held of tokens) {
-    const { client } = connect(await arbiterUrl(url, held), held)
+    const { client } = connect(await arbiterUrl(namedAuthorityUrl(options, held), held), held)
     const { state } = await client.status(held.operator.cluster).finally(() => client.close())
     if (state?.members.some(({ node }) => node === about.node)) return held
   }

@@ -16,9 +16,11 @@ interface GivenSources extends SourcesOptions {
 
 /** @param needsToken otherwise nodes alone will do @throws BatonError BAD_REQUEST, UNAUTHENTICATED */
 export async function sourcesOptionsOf(options: SourceOptions, needsToken = false): Promise<GivenSources> {
-  const tokens = (needsToken || options.authorityUrl !== undefined ? requireTokens : operatorTokens)(options.token)
-  checkTokens(tokens)
-  const authorityUrl = tokens[0] === undefined ? null : await arbiterUrl(namedAuthorityUrl(options), tokens[0])
+  const all = (needsToken || options.authorityUrl !== undefined ? requireTokens : operatorTokens)(options.token)
+  checkTokens(all)
+  const named = all.map((held) => namedAuthorityUrl(options, held)).find((url) => url !== undefined)
+  const tokens = all.filter((held) => namedAuthorityUrl(options, held) === named)
+  const authorityUrl = tokens[0] === undefined ? null : await arbiterUrl(named, tokens[0])
   if (authorityUrl !== null) refusePlainToken(authorityUrl)
   // The control plane names the nodes. The default address might be a node of another network.
   const urls = authorityUrl === null ? nodeUrls(options.url) : namedUrls(options.url)

@@ -68,7 +68,8 @@ export function problemLines(
         ? { code: 'silent', why }
         : {
             code: 'runs',
-            why: remedy === undefined ? CLOSED : `${CLOSED}. If it should, check BATON_API_CA and BATON_API_TOKEN_FILE`,
+            why:
+              remedy === undefined ? CLOSED : `${CLOSED}. If it should, add a context of its member to BATON_CONTEXT`,
           }
     const said = answer === null ? [silence] : problemsOf(answer.health)
     for (const { code, why } of said.filter(({ code }) => !saidAbove.includes(code))) {

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { commandContext } from '../../client/command-context.ts'
 import { DEFAULT_URL, nodeUrls } from '../../client/node-urls.ts'
 import { type OwnNode, ownNodes } from '../../setup/config/own-node.ts'
@@ -10,7 +11,7 @@ export interface Start {
   readonly own: readonly OwnNode[]
 }
 
-/** @param prefersHost the nodes of this host come before a context that the user has chosen */
+/** @param prefersHost the node of this folder, and then those of this host, come before a context that the user has chosen */
 export function startOf(
   url: readonly string[] | undefined,
   environment: NodeJS.ProcessEnv = process.env,
@@ -23,5 +24,7 @@ export function startOf(
   const own = ownNodes(places)
   const { isOfHost, urls } = commandContext(environment, own)
   if (!isOfHost && urls.length > 0 && !(prefersHost && own.length > 0)) return { urls, named: false, own: [] }
-  return { urls: own.length === 0 ? [DEFAULT_URL] : own.map((node) => node.url), named: false, own }
+  const here = own.filter(({ file }) => prefersHost && file === resolve('baton.toml'))
+  const meant = here.length > 0 ? here : own
+  return { urls: own.length === 0 ? [DEFAULT_URL] : meant.map((node) => node.url), named: false, own: meant }
 }

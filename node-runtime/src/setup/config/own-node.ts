@@ -48,7 +48,7 @@ const schema = z.object({
 
 /** Files that cannot be read, or do not name the node and its API, are left out: `baton config check` explains them. */
 export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[] {
-  return globSync([...places]).flatMap((file) => {
+  return [...new Set(globSync([...places]).map((file) => resolve(file)))].flatMap((file) => {
     try {
       const { node, cluster, data, genesis, key, certificate, listen, peers, api, authority } = schema.parse(
         readable(readText(file)),
@@ -61,7 +61,7 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
       const url = tlsFile === null ? near : `https://${near}`
       return [
         {
-          ...{ file: resolve(file), node, cluster, url, authorityUrl: authority?.url ?? null },
+          ...{ file, node, cluster, url, authorityUrl: authority?.url ?? null },
           network: networkIn(absolute(genesis)),
           tlsFile: tlsFile && absolute(tlsFile),
           listens: [listen.api, listen.peer ?? []].flat(),
