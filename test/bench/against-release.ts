@@ -1,13 +1,19 @@
 /** Times failovers of this checkout and of the last release in turns, as a client sees them, and fails if the checkout is slower. */
 import type { ClusterId } from '@baton/shared/base/ids'
+import { optionsOf } from '../../node-runtime/src/client/context-options.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
-import { MASTER_FAULTS, type MasterFault, steadyWriter } from './client-outage.ts'
+import { type ClientOutage, MASTER_FAULTS, type MasterFault, steadyWriter } from './client-outage.ts'
 import { isSettled, type Pair, pairedRatio, RATIO_MAX, verdictOf } from './paired-ratio.ts'
 import { RELEASE, type Side, withSides } from './release-sides.ts'
 import type { Row } from './rows.ts'
 import { median, round } from './statistics.ts'
 
 export type AgainstRelease = Record<MasterFault, Pair[]>
+
+export interface Failover extends ClientOutage {
+  /** The median before the fault. */
+  readonly usualWaitMs: number
+}
 
 /** No pair begins later than this after the start. */
 const RUN_MS_MAX = 170_000
@@ -21,8 +27,8 @@ export function measureAgainstRelease(): Promise<AgainstRelease> {
   const endAt = performance.now() + RUN_MS_MAX
   return withSides({ clusters: [2], preset: 'fast' }, async (present, release) => {
     const timePair = async (fault: MasterFault): Promise<Pair> => ({
-      presentMs: await timeFailover(present, fault),
-      releaseMs: await timeFailover(release, fault),
+      presentMs: (await timeFailover(present, fault)).firstWriteMs,
+      releaseMs: (await timeFailover(release, fault)).firstWriteMs,
     })
     // The first pair does not count: the clients are cold, and the arbiters are in their start-up grace.
     await timePair('kill')
@@ -58,17 +64,22 @@ export function againstReleaseRows(figures: AgainstRelease): Row[] {
 }
 
 /**
- * The time from the fault to the first acknowledgement of a write that began after it. The old master stays dead until the next turn of its side, so it
- * takes no processor time from the other side. A frozen master is killed too: after three thaws, the nodes would wait longer for heartbeats (EL10).
+ * The old master stays dead until the next turn of its side, so it takes no processor time from the other side. A frozen master is killed too: after three
+ * thaws, the nodes would wait longer for heartbeats (EL10).
  */
-async function timeFailover({ network, Client }: Side, fault: MasterFault): Promise<number> {
+export async function timeFailover({ network, Client }: Side, fault: MasterFault): Promise<Failover> {
+  const { clusters } = optionsOf(network.files.context)
+  const [scheme, access] = network.isApiClosed ? ['https://', { clusters }] : ['', {}]
   for (const { running, files } of network.nodes) if (!running) network.start(files.node)
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     await network.whole()
     const { name, epoch } = await network.master('c1')
     const master = network.node(name)
-    const urls = [master, ...network.nodes.filter((node) => node !== master)].map(({ files }) => files.apiAddress)
-    const { writes, stop } = await steadyWriter(network, urls, WRITES_PER_SECOND, Client)
+    const urls = [master, ...network.nodes.filter((node) => node !== master)].map(
+      ({ files }) => scheme + files.apiAddress,
+    )
+    const { writes, stop } = await steadyWriter(network, urls, WRITES_PER_SECOND, Client, access)
+    let times: { readonly struckAt: number; readonly firstWriteMs: number }
     try {
       await waitFor('the first writes', WAIT_MS_MAX, () => writes.length >= WARM_UP_WRITES)
       if (network.timeline.isPromotedAbove('c1' as ClusterId, epoch)) continue
@@ -77,9 +88,16 @@ async function timeFailover({ network, Client }: Side, fault: MasterFault): Prom
       else master.freeze()
       const first = await waitFor('a write', WAIT_MS_MAX, () => writes.find(({ beganAt }) => beganAt > struckAt))
       await master.kill()
-      return round(first.endedAt - struckAt)
+      times = { struckAt, firstWriteMs: round(first.endedAt - struckAt) }
     } finally {
       await stop()
+    }
+    const waits = (isLater: boolean) =>
+      writes.flatMap(({ beganAt, endedAt }) => (endedAt > times.struckAt === isLater ? endedAt - beganAt : []))
+    return {
+      firstWriteMs: times.firstWriteMs,
+      usualWaitMs: median(waits(false)),
+      longestWaitMs: round(Math.max(...waits(true))),
     }
   }
   throw new Error('the master changes without a fault: this machine is too busy')

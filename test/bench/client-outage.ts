@@ -1,6 +1,6 @@
 /** The outage that a program sees: the client library with its defaults writes steadily to a master, which is killed or frozen. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
+import { BatonClient, type BatonClientOptions } from '../../node-runtime/src/client/baton-client.ts'
 import { participants } from '../../node-runtime/src/trial/local-network/load/participants.ts'
 import type { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
@@ -112,8 +112,9 @@ export async function steadyWriter(
   urls: readonly string[],
   perSecond: number,
   Client = BatonClient,
+  access: Pick<BatonClientOptions, 'clusters'> = {},
 ) {
-  const client = new Client({ urls, genesis })
+  const client = new Client({ urls, genesis, ...access })
   const submit = await participants(genesis.network, client)
   /** In the order of their acknowledgements. */
   const writes: { readonly beganAt: number; readonly endedAt: number }[] = []

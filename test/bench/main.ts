@@ -4,6 +4,7 @@
  *     npm run bench -- --runs 20 --only kill,member-kill,freeze,site,throughput,bulk,footprint,growth,standby,pressure --load-minutes 10 --fsync 0,5
  *     npm run bench -- --only client --runs 9
  *     npm run bench -- --only against-release --without-dalek
+ *     npm run bench -- --only closed-api --runs 20
  *     npm run bench -- --only steady --load-minutes 10
  *     npm run bench -- --only age --age-minutes 120
  *     npm run bench -- --only busy-host --load-minutes 30

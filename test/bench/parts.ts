@@ -8,6 +8,7 @@ import type { BenchOptions } from './bench-network.ts'
 import { measureBulk } from './bulk.ts'
 import { measureBusyHost } from './busy-host.ts'
 import { measureClientOutages } from './client-outage.ts'
+import { closedApiRows, measureClosedApi } from './closed-api.ts'
 import { measureCometbft } from './cometbft.ts'
 import { measureCometbftFaults } from './cometbft-faults.ts'
 import { measureShares } from './cometbft-shares.ts'
@@ -138,6 +139,7 @@ export const ONCE: Readonly<Record<string, Part>> = {
 export const FOREIGN: Readonly<Record<string, Part>> = {
   'against-release': part(measureAgainstRelease, againstReleaseRows, isAsFastAsRelease),
   'rate-against-release': part(measureRateAgainstRelease, rateAgainstReleaseRows, carriesAsMuchAsRelease),
+  'closed-api': part(({ runs }) => measureClosedApi(runs), closedApiRows),
   'first-run': part(({ runs }) => measureFirstRun(runs), firstRunRows),
   'test-network': part(({ runs }) => measureTestNetwork(runs), testNetworkRows, isQuickTest),
   age: part(({ ageMinutes }) => measureAge(ageMinutes), ageRows),

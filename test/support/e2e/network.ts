@@ -38,10 +38,11 @@ import {
   clusterViews,
   hasLog,
   readStatus,
-  readStatuses,
+  type Statuses,
 } from '../../../node-runtime/src/trial/local-network/node-status.ts'
 import { Timeline } from '../../../node-runtime/src/trial/local-network/timeline.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
+import { getUnverified } from '../connections/get-unverified.ts'
 
 /** Generous: the machine may be busy, and no test measures these times. */
 const START_MS_MAX = 90_000
@@ -51,6 +52,11 @@ const END_MS_MAX = 20_000
 const LOG_END_CHARACTERS = 3_000
 const LAST_EVENTS = 25
 const SETTINGS = { logLevel: 'info', voteJournal: true } as const
+const CLOSED_API = {
+  settings: { ...SETTINGS, isApiClosed: true },
+  ledgerSettings: { 'format-1': 1, 'unknown-keys': 1 },
+} as const
+const STATUS_MS_MAX = 2_000
 const ELECTION_EVENTS = new Set([
   'role',
   'suspected',
@@ -75,6 +81,8 @@ export interface E2eOptions {
   readonly policy?: Partial<ClusterPolicy>
   /** The rules with which the network begins; default: those of a new network. */
   readonly rules?: 1 | 2 | 3 | 4
+  /** The APIs have TLS and ask for tokens, so clients need `files.context`. The ledger takes any key all the same. */
+  readonly isApiClosed?: boolean
   /** The module of genesis. `prepare` must give it to the nodes. */
   readonly module?: string
   /** Runs after the files are written and before any process starts. */
@@ -101,6 +109,7 @@ export class E2eNetwork {
   files: NetworkFiles
   /** What `judge` checks signatures against: genesis, with the keys that a test has installed since. */
   trusted: Genesis
+  readonly isApiClosed: boolean
   readonly timeline = new Timeline()
   readonly #nodes: Map<string, NodeProcess>
   readonly #events = new Map<string, LoggedEvent[]>()
@@ -120,6 +129,7 @@ export class E2eNetwork {
     this.folder = folder
     this.files = files
     this.trusted = files.genesis
+    this.isApiClosed = options.isApiClosed === true
     this.#secrets = { keyFile: files.authorityKeyFile }
     this.#authorityPort = authorityPort
     this.#release = options.release ?? (() => undefined)
@@ -142,6 +152,7 @@ export class E2eNetwork {
         addressOf: addressesOfPorts(ports),
         authorityUrl: `http://127.0.0.1:${authorityPort}`,
         settings: SETTINGS,
+        ...(options.isApiClosed && CLOSED_API),
         preset,
         ...(options.rules === undefined ? {} : { rules: options.rules }),
         ...(options.policy === undefined ? {} : { policy: options.policy }),
@@ -282,11 +293,26 @@ export class E2eNetwork {
   }
 
   status(name: string): Promise<NodeStatus | null> {
-    return readStatus(this.node(name).files)
+    return this.#statusOf(this.node(name).files)
+  }
+
+  async #statusOf(node: NodeFiles): Promise<NodeStatus | null> {
+    if (!this.isApiClosed) return readStatus(node)
+    const { apiToken } = this.files.context.clusters.find(({ cluster }) => cluster === node.cluster)!
+    const answer = await getUnverified(`https://${node.apiAddress}/v1/status`, STATUS_MS_MAX, apiToken).catch(
+      () => null,
+    )
+    return answer?.status === 200 ? JSON.parse(answer.body) : null
+  }
+
+  async #statuses(): Promise<Statuses> {
+    return new Map(
+      await Promise.all(this.files.nodes.map(async (node) => [node.node, await this.#statusOf(node)] as const)),
+    )
   }
 
   async clusters(): Promise<ClusterView[]> {
-    return clusterViews(this.files.nodes, await readStatuses(this.files.nodes))
+    return clusterViews(this.files.nodes, await this.#statuses())
   }
 
   async epochs(): Promise<Readonly<Record<string, number>>> {
@@ -305,7 +331,7 @@ export class E2eNetwork {
   /** Waits until every node runs and follows, and every cluster has its master and standby. */
   whole(boundMs: number = WHOLE_MS_MAX): Promise<true> {
     return this.#waitFor('the network to be whole', boundMs, async () => {
-      const statuses = await readStatuses(this.files.nodes)
+      const statuses = await this.#statuses()
       const dead = this.nodes.find(({ running, frozen }) => !running && !frozen)
       if (dead !== undefined) throw this.#failure(dead.files.node)
       const ready = [...statuses.values()].every((status) => status !== null && hasLog(status))
@@ -320,9 +346,7 @@ export class E2eNetwork {
 
   /** Waits until all nodes have the same chain and result, and returns its height. */
   agreed(): Promise<number> {
-    return this.#waitFor('all nodes to agree', WHOLE_MS_MAX, async () =>
-      agreedHeight(await readStatuses(this.files.nodes)),
-    )
+    return this.#waitFor('all nodes to agree', WHOLE_MS_MAX, async () => agreedHeight(await this.#statuses()))
   }
 
   /** Kills all processes and removes the folder. */
