@@ -277,6 +277,12 @@ function fullParts(): readonly Part[] {
       files: long('release-*'),
     },
     { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
+    {
+      name: 'closed',
+      runs: 'beside-any',
+      needs: ['iproute2', 'curl', 'haproxy', 'promtool', 'java', 'maven'],
+      files: long('closed'),
+    },
     { name: 'members', runs: 'beside-any', files: long('members*') },
     { name: 'languages', needs: ['java', 'python-cryptography', 'nginx'], files: long('languages', 'subscribe*') },
     { name: 'java', needs: ['java', 'maven', 'python-cryptography'], files: java },

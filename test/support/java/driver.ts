@@ -21,6 +21,11 @@ export interface JavaOptions {
   readonly tls?: readonly string[]
 }
 
+interface FromContext extends Partial<Omit<JavaOptions, 'genesis'>> {
+  /** Its file. */
+  readonly context: string
+}
+
 /** A client or a subscription. A call rejects with the `type`, `code` and `message` of the exception. */
 export interface JavaObject {
   call(name: string, argument?: unknown): Promise<Json>
@@ -50,8 +55,13 @@ export async function classPath(): Promise<string> {
   )
 }
 
-export async function startJava(...options: readonly string[]) {
-  const jvm = spawn('java', [...QUICK_JVM, ...options, '-cp', await classPath(), 'baton.client.Driver'], {
+export function startJava(...options: readonly string[]) {
+  return startJavaBy(['java', ...options])
+}
+
+/** @param command starts a JVM, perhaps on another host */
+export async function startJavaBy([program, ...words]: readonly string[]) {
+  const jvm = spawn(program!, [...words, ...QUICK_JVM, '-cp', await classPath(), 'baton.client.Driver'], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const waiting = new Map<number, PromiseWithResolvers<Json>>()
@@ -78,7 +88,7 @@ export async function startJava(...options: readonly string[]) {
 
   return {
     call: objectOf(0).call,
-    client: async (options: JavaOptions) => objectOf(await objectOf(0).call('open', options)),
+    client: async (options: JavaOptions | FromContext) => objectOf(await objectOf(0).call('open', options)),
     stop: () => void jvm.stdin.end(),
   }
 }

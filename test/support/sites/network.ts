@@ -85,7 +85,8 @@ export class SitesNetwork {
       authorityUrl: `http://${CONTROL_PLANE}`,
       preset,
       links: { dialOnly: Object.keys(closed), relays: relay ? [RELAY] : [] },
-      settings: { voteJournal: !isIdle },
+      // The checker reads the chains over plain HTTP, and each client has a key that no member has admitted.
+      settings: { voteJournal: !isIdle, isApiClosed: false },
       worker: await bundledWorker(),
     })
     layout.prepare?.(files)

@@ -116,7 +116,10 @@ public final class Driver {
   }
 
   private static BatonClient open(Value given) throws IOException {
-    var builder = BatonClient.builder(Genesis.parse(Shown.json(given.get("genesis").plain()))).nodes(given.get("nodes").list(100, Value::text));
+    var builder = given.get("context").isNull()
+        ? BatonClient.builder(Genesis.parse(Shown.json(given.get("genesis").plain())))
+        : BatonClient.builder(Context.read(Path.of(given.get("context").text())));
+    given.get("nodes").orNull(nodes -> builder.nodes(nodes.list(100, Value::text)));
     given.get("retryForMs").orNull(ms -> builder.retryFor(Duration.ofMillis(ms.count())));
     given.get("attemptMs").orNull(ms -> builder.attemptTimeout(Duration.ofMillis(ms.count())));
     given.get("token").orNull(token -> builder.token(token.text()));
