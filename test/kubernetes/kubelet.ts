@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { chmodSync, chownSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { getUnverified } from '../support/connections/get-unverified.ts'
 import { api, BRIDGE, type Resource, watch } from './api-server.ts'
 import { run } from './run.ts'
 
@@ -273,9 +274,11 @@ class PodRun {
     return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10)
   }
 
-  async #get({ ports }: Resource, { path, port }: Resource, seconds: number): Promise<boolean> {
-    const url = `http://${this.#address}:${ports.find(({ name }: Resource) => name === port).containerPort}${path}`
+  async #get({ ports }: Resource, { path, port, scheme }: Resource, seconds: number): Promise<boolean> {
+    const { containerPort } = ports.find(({ name }: Resource) => name === port)
+    const url = `${scheme.toLowerCase()}://${this.#address}:${containerPort}${path}`
     try {
+      if (scheme === 'HTTPS') return (await getUnverified(url, seconds * 1_000)).status === 200
       const response = await fetch(url, {
         signal: AbortSignal.timeout(seconds * 1_000),
         headers: { connection: 'close' },

@@ -6,10 +6,11 @@ import { delimiter, dirname, join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
-import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
-import { signPut } from '../../node-runtime/src/client/sign.ts'
+import { BatonClient, loadContext, loadKey } from '../../node-runtime/src/client/index.ts'
 import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
-import { api, type Resource, startKubernetes, watch } from './api-server.ts'
+import { getUnverified } from '../support/connections/get-unverified.ts'
+import { makeAuthority } from '../support/connections/x509.ts'
+import { api, BRIDGE, type Resource, startKubernetes, watch } from './api-server.ts'
 import { startChain } from './chain.ts'
 import { commandOf, unpackImages } from './images.ts'
 import { Kubelet } from './kubelet.ts'
@@ -25,7 +26,11 @@ const HOSTS = {
   'host-c': 'zone-c',
   'host-c2': 'zone-c',
 }
+const ANSWER_MS_MAX = 5_000
 const kubelet = new Kubelet(folder)
+const authority = await makeAuthority('the bank')
+writeFileSync(join(folder, 'ca.pem'), authority.ca)
+process.env.NODE_EXTRA_CA_CERTS = join(folder, 'ca.pem')
 
 const type = (line: string, ...more: string[]) => run([...line.split(' '), ...more], { cwd: folder })
 const baton = (line: string, ...more: string[]) =>
@@ -35,8 +40,22 @@ const baton = (line: string, ...more: string[]) =>
 const isReady = ({ status, metadata }: Resource) =>
   metadata.deletionTimestamp === undefined &&
   status.conditions?.some(({ type, status }: Resource) => type === 'Ready' && status === 'True')
-const ask = async (pod: Resource, path: string) =>
-  (await fetch(`http://${pod.status.podIP}:7101${path}`)).json() as Resource
+/** The folder of the network in each namespace. */
+const NETWORKS: Readonly<Record<string, string>> = { baton: 'trade', stalled: 'pair', chain: 'cluster' }
+const contextOf = (namespace: string) => loadContext(join(folder, NETWORKS[namespace]!, 'access/context.json'))
+
+async function ask({ metadata, status }: Resource, path: string): Promise<Resource> {
+  const { apiToken } = (await contextOf(metadata.namespace)).clusters[0]!
+  return JSON.parse((await getUnverified(`https://${status.podIP}:7101${path}`, ANSWER_MS_MAX, apiToken)).body)
+}
+
+/** @returns the options of `baton kubernetes write` for a control plane with a certificate of the bank's own authority */
+async function withCertificate(namespace: string): Promise<string> {
+  const { certificate, key } = await authority.issue(`baton-control-plane.${namespace}.svc`)
+  writeFileSync(join(folder, `${namespace}.pem`), certificate)
+  writeFileSync(join(folder, `${namespace}.key`), key, { mode: 0o600 })
+  return `--certificate ${namespace}.pem --certificate-key ${namespace}.key --authority-ca ca.pem`
+}
 
 async function pods(namespace: string): Promise<Resource[]> {
   return (await api('GET', `/api/v1/namespaces/${namespace}/pods?labelSelector=baton/node`)).items
@@ -59,7 +78,7 @@ async function install(namespace: string): Promise<void> {
   await api('POST', '/api/v1/namespaces', { metadata: { name: namespace, labels } })
   for (const line of ['init', 'add .', `checkout-index --all --prefix=../${namespace}-clone/`])
     await type(`git -C ${namespace} ${line}`)
-  await type(`kubectl apply --server-side -f ${namespace}/secrets.yaml -f ${namespace}-clone/network-policy.yaml`)
+  await type(`kubectl apply --server-side -f ${namespace}/secrets.yaml`)
   await type(`kubectl apply --server-side -k ${namespace}-clone`)
   await type(`promtool check config --syntax-only ${namespace}/monitoring/prometheus.yml`)
 }
@@ -112,14 +131,15 @@ describe('a member with its own control plane, under an assigned user', () => {
   before(async () => {
     await baton(
       'network init --network trade --out trade --layout custom --clusters c1 --sites x,y,z --preset metro --host {node}.baton.svc',
-      '--authority-url=http://baton-control-plane.baton.svc:8787',
+      '--authority-url=https://baton-control-plane.baton.svc:8787',
       '--control-plane-site=z',
     )
     await baton(
       'operator create --cluster c1 --name Ann --role operator --expires 1h --out ann.token --genesis trade/genesis.json --owner-key trade/owners/c1.key.pem',
     )
     await baton(
-      'kubernetes write --openshift --namespace baton --zones x=zone-a,y=zone-b,z=zone-c --out baton --authority-key trade/authority/authority.key.json',
+      `kubernetes write --openshift --namespace baton --zones x=zone-a,y=zone-b,z=zone-c --out baton --authority-key trade/authority/authority.key.json ${await withCertificate('baton')}`,
+      `--api-server=${BRIDGE.address}/32`,
       ...globSync('trade/{nodes/c1-*,control-plane}', { cwd: folder }),
     )
     await install('baton')
@@ -127,16 +147,17 @@ describe('a member with its own control plane, under an assigned user', () => {
     await whole('baton')
     await until('the Service has all nodes', () => service.endpoints.now === 3)
     service.forget()
-    client = new BatonClient({ urls: [service.url] })
-    const signer = {
-      network: JSON.parse(readFileSync(join(folder, 'trade/genesis.json'), 'utf8')).network,
-      pair: await generateKeyPair(),
-    }
+    const { genesis, clusters } = await contextOf('baton')
+    const urls = [`https://${service.url}`]
+    client = new BatonClient({ urls, genesis, clusters: clusters.map((cluster) => ({ ...cluster, urls })) })
+    const pair = await generateKeyPair()
+    const owner = await loadKey(join(folder, 'trade/owners/c1.key.pem'))
+    await client.execute(owner, { kind: 'admit', member: genesis.clusters[0]!.cluster, key: pair.publicKey, agent: false })
     let count = 0
     load = setInterval(async () => {
-      const [key, began] = [`write/${count++}`, performance.now()]
+      const [key, began] = [`c1/write-${count++}`, performance.now()]
       writes.open += 1
-      await client.submit((await signPut(signer, { key, value: 'x' })).bytes).then(
+      await client.execute(pair, { kind: 'put', key, value: 'x' }).then(
         () => writes.acknowledged.push(key),
         (error) => writes.failed.push(error),
       )
@@ -169,9 +190,11 @@ describe('a member with its own control plane, under an assigned user', () => {
     async (master) => {
       const { epoch } = await ask(master, '/v1/status')
       const { clusterIP } = (await api('GET', '/api/v1/namespaces/baton/services/baton-control-plane')).spec
+      writeFileSync(join(folder, 'hosts'), `127.0.0.1 localhost\n${clusterIP} baton-control-plane.baton.svc\n`)
+      await type('mount --bind hosts /etc/hosts')
       const roll = (options: string) =>
         baton(
-          `roll c1 --namespace baton --hold 1s --json --authority-url http://${clusterIP}:8787 --token ann.token ${options}`,
+          `roll c1 --namespace baton --hold 1s --json --authority-url https://baton-control-plane.baton.svc:8787 --token ann.token ${options}`,
         )
       await assert.rejects(roll('--image baton:missing --wait 12s'), /is not back/)
       const broken = (await pods('baton')).filter((pod) => !isReady(pod))
@@ -241,10 +264,10 @@ describe('a member with its own control plane, under an assigned user', () => {
 test('a stall that another member causes blocks no drain, and a node without a pod does', async () => {
   await baton(
     'network init --network pair --out pair --layout custom --clusters c1,c2 --sites x,y,z --preset metro --host {node}.stalled.svc',
-    '--authority-url=http://baton-control-plane.stalled.svc:8787',
+    '--authority-url=https://baton-control-plane.stalled.svc:8787',
   )
   await baton(
-    'kubernetes write --namespace stalled --zones x=zone-a,y=zone-b,z=zone-c --out stalled --authority-key pair/authority/authority.key.json',
+    `kubernetes write --namespace stalled --zones x=zone-a,y=zone-b,z=zone-c --out stalled --authority-key pair/authority/authority.key.json ${await withCertificate('stalled')}`,
     ...globSync('pair/{nodes/c1-*,control-plane}', { cwd: folder }),
   )
   await install('stalled')
@@ -290,7 +313,9 @@ test('a validator moves into three pods, and votes on through a roll without a t
 
   process.env.PATH = [dirname(cometbft), process.env.PATH].join(delimiter)
   const { old, height, hasVote } = await startChain(folder)
-  await baton('cometbft init old --hosts n1.chain.svc,n2.chain.svc,n3.chain.svc --program cometbft --out cluster')
+  await baton(
+    'cometbft init old --hosts n1.chain.svc,n2.chain.svc,n3.chain.svc --program cometbft --whole-key --out cluster',
+  )
   const program = /^ *(program = .*cosmovisor.*)$/m.exec(
     readFileSync(join(import.meta.dirname, '../../docs/validator/cometbft.md'), 'utf8'),
   )![1]!

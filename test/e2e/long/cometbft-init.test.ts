@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, test, vi } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { Watchdog } from '../../../node-runtime/src/platform/program/watchdog.ts'
@@ -14,6 +14,8 @@ import { VERSIONS } from '../../support/engines/versions.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const SOON = { timeout: 120_000, interval: 1_000 }
+/** Before the printed commands that need it. */
+const CONTEXT = /BATON_CONTEXT=(\S+) /
 const { program } = VERSIONS[1]
 const folder = mkdtempSync(join(tmpdir(), 'baton-init-'))
 const watchdog = new Watchdog()
@@ -37,7 +39,7 @@ async function fivePorts(): Promise<number> {
 
 /** The words after `baton` of the line that begins so. */
 function wordsOf(text: string, start: string): string[] {
-  const lines = text.split('\n').map((line) => line.trim())
+  const lines = text.split('\n').map((line) => line.trim().replace(CONTEXT, ''))
   return lines
     .find((line) => line.startsWith(start))!
     .split(' ')
@@ -67,6 +69,7 @@ test('[CLI27, SG3, SH5] one command writes a cluster with shares that takes over
   }
   const init = await baton(...wordsOf(manual, 'baton cometbft init').map((word) => here[word] ?? word))
   expect(init).toMatchObject({ status: 0, errors: '' })
+  vi.stubEnv('BATON_CONTEXT', CONTEXT.exec(init.output)![1])
   const printed = (start: string) => wordsOf(init.output.replaceAll('/var/lib/baton', `${here.cluster}/nodes`), start)
 
   const key = join(chain.home('old').folder, 'config/priv_validator_key.json')
@@ -104,8 +107,7 @@ test('[CLI27, SG3, SH5] one command writes a cluster with shares that takes over
   // SG8 without a control plane.
   const votes = { status: 0, output: expect.stringMatching(/^validator votes in its chain/) }
   await expect.poll(() => baton(...printed('baton status')), SOON).toMatchObject(votes)
-  const access = printed('baton switchover').slice(-4)
-  const explained = async () => (await baton('explain', 'validator', ...access)).output
+  const explained = async () => (await baton('explain', 'validator')).output
   await expect.poll(explained, SOON).toMatch(/^validator votes in its chain.*\nYes: .*The engine of n3 is ready/s)
   expect(await baton(...printed('baton status'))).toMatchObject({ status: 0 })
   expect(await ask(0, '/metrics')).not.toContain('baton_authority_connected')
@@ -117,9 +119,9 @@ test('[CLI27, SG3, SH5] one command writes a cluster with shares that takes over
   )
   await nodes[0]!.kill()
   await chain.allVote('v2')
-  const atSecond = access.map((word) => word.replace(`:${ports[0]! + 1}`, `:${ports[1]! + 1}`))
+  // The first node of the context is dead.
   await expect
-    .poll(async () => (await baton('explain', 'validator', ...atSecond)).output, SOON)
+    .poll(explained, SOON)
     .toMatch(/^NO: if n. died now.*no majority of the arbiter nodes is left: start n1/ms)
   await expect.poll(() => ask(1, '/metrics'), SOON).toMatch(/^baton_cluster_can_fail_over\{.*\} 0$/m)
 

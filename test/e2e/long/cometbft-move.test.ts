@@ -125,7 +125,7 @@ test('[CLI27, SG3, MJ1, ID8] from tmkms to signers apart from their daemons: a l
     'sign1.example.org,sign2.example.org,sign3.example.org': typed.join(),
     '10.8.0.1,10.8.0.2,10.8.0.3': apart.join(),
   }
-  const init = await types('signers-apart', 'cometbft init', words, '--key', at('consensus.key'))
+  const init = await types('signers-apart', 'cometbft init', words, '--key', at('consensus.key'), '--whole-key')
   expect(init).toMatchObject({ ...OK, errors: '' })
   // As chain.service does.
   const daemons = new Map<string, ChildProcess>()

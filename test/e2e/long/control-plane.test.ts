@@ -19,17 +19,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { RESERVE_FILE } from '../../../node-runtime/src/platform/files/reserve.ts'
 import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
+import { signAccessToken } from '../../../node-runtime/src/setup/identity/access-token.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { openSession } from '../../support/connections/authority-session.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { expectConsole } from '../../support/e2e/served-console.ts'
 import { mountDisk } from '../../support/e2e/small-disk.ts'
-import { AUTHORITY, C1, GENESIS, NETWORK } from '../../support/samples/fixed-network.ts'
+import { AUTHORITY, C1, GENESIS, NETWORK, OWNER_C1 } from '../../support/samples/fixed-network.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const WRANGLER = join(ROOT, 'node_modules/wrangler/bin/wrangler.js')
@@ -95,7 +97,7 @@ test('[CP3, CP4] a control plane of one’s own keeps its registries, ends a wor
     return child
   }
   const epoch = async () => {
-    const answer = await fetch(`${url}/v1/networks/${NETWORK}/clusters/${C1}`)
+    const answer = await askRegistry(url)
     return ((await answer.json()) as { readonly state: { readonly epoch: number } | null }).state?.epoch
   }
 
@@ -199,7 +201,7 @@ async function onSmallDisk(name: string) {
       ({ socket }) => socket.close(),
       () => {},
     )
-    return (await fetch(`${url}/v1/networks/${NETWORK}/clusters/${C1}`)).json()
+    return (await askRegistry(url)).json()
   }
   const other = join(own, 'other')
   const fill = () => expect(() => appendFileSync(other, Buffer.alloc(bytes))).toThrow('ENOSPC')
@@ -250,6 +252,12 @@ function start(args: readonly string[], cwd: string): ChildProcess {
   const child = spawn(process.execPath, args, { cwd, stdio: 'ignore' })
   started.push(child)
   return child
+}
+
+async function askRegistry(url: string): Promise<Response> {
+  const terms = { cluster: C1, name: 'owner', audience: 'registry' } as const
+  const token = await signAccessToken(GENESIS, terms, (bytes) => signEd25519(OWNER_C1.privateKey, bytes))
+  return fetch(`${url}/v1/networks/${NETWORK}/clusters/${C1}`, { headers: { authorization: `Bearer ${token}` } })
 }
 
 async function freePort(): Promise<number> {

@@ -8,6 +8,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 import { BatonClient, generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
+import { readContextFiles } from '../../../node-runtime/src/setup/config/context-file.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { run } from '../../support/e2e/installed-package.ts'
 import { startFamily } from '../../support/e2e/process-family.ts'
@@ -48,7 +49,12 @@ test('a bare `wrangler dev` in a written folder serves a failover, and git ignor
   const nodes = new Map(['c1-n1', 'c1-n2'].map((node) => [node, start(node)]))
   const client = clientOf(base + 1, base + 3)
   await write(client)
-  const authority = new AuthorityClient({ url: `http://127.0.0.1:${port}`, network: (await client.status()).network })
+  const { genesis, clusters } = readContextFiles([join(folder, 'dev/access/context.json')])!
+  const authority = new AuthorityClient({
+    url: `http://127.0.0.1:${port}`,
+    network: genesis.network,
+    token: clusters[0]!.operatorToken!,
+  })
   onTestFinished(() => authority.close())
   const registry = async () => (await authority.status('c1')).state!
   await expect.poll(async () => (await registry()).syncSet, SLOW).toHaveLength(2)

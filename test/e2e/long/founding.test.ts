@@ -21,11 +21,16 @@ const FOUNDERS = BANKS.slice(0, 3)
 const FIRST_NODES = FOUNDERS.flatMap(nodesOf).map(({ node }) => node)
 const MEMBER_FILES = FOUNDERS.map((bank) => `${bank}.member.json`)
 const GENESIS = '--genesis trade/genesis.json'
+const STANDBY = /c\d +c\d-n\d +\w +standby/
 /** A slow preset suits one computer that runs all nodes. */
 const PRESET = { '--preset metro': '--preset wan' }
 
 const reader = new ManualReader()
 const at = (...path: string[]) => join(reader.folder, ...path)
+/** For a party that does not have the context of the page. */
+const withContext = (file: string, command: string) => `(export BATON_CONTEXT=${file}; ${command})`
+const shownOnHost = (node: string, command: string, pattern: RegExp) =>
+  reader.shown(withContext('', command), pattern, at('hosts', node))
 /** What each party has printed as its public key. */
 const keys: Record<string, string> = {}
 /** Of the founding, then of the newest change. */
@@ -41,7 +46,8 @@ beforeAll(async () => {
     ...(await writeTlsFiles(at('neutral'))),
     PATH: [at('bin'), process.env.PATH].join(delimiter),
     BATON_PASSPHRASE_FILE: at('passphrase'),
-    BATON_URL: 'c2-n1.y.example.org:7101',
+    // The terminal is that of Ann, who operates c1.
+    HOME: at('c1'),
     SOFTHSM2_CONF: at('c2/softhsm.conf'),
     HSM_MODULE: '/usr/lib/softhsm/libsofthsm2.so',
     HSM_PIN: '123456',
@@ -66,7 +72,7 @@ const JOINING: readonly Step[] = [
   },
   { command: 'baton member sign', at: 'c1', words: () => ({ FINGERPRINT: fingerprint }), after: othersSignAdmission },
   { command: 'baton member submit', at: 'c1', after: newcomerIsTooEarly },
-  { command: 'baton member list', at: 'c4' },
+  { command: 'baton member list', at: 'c1' },
   { command: 'baton member submit', at: 'c1' },
   {
     command: 'baton member configure',
@@ -77,7 +83,7 @@ const JOINING: readonly Step[] = [
   {
     command: 'baton member propose promote',
     at: 'c1',
-    before: () => reader.shown('baton status', /Observers: c4\.[\s\S]*c4 +c4-n\d +\w +standby/),
+    before: () => shownOnHost('c4-n1', 'baton status', /Observers: c4\.[\s\S]*c4 +c4-n\d +\w +standby/),
     after: (output) => signInTurn(output, 'promote', ['c1', 'c2', 'c3']),
   },
   { command: 'baton member submit', at: 'c1' },
@@ -129,20 +135,24 @@ test('[FO1, FO2, FO3, MB61, MB64] three banks found a network, a fourth joins, a
       words: () => ({ FINGERPRINT: fingerprint }),
       after: configureOthers,
     },
-    { command: 'baton status', before: startOthers, until: /(?:c\d +c\d-n\d +\w +standby[\s\S]*){3}/ },
+    { command: 'baton status', at: 'hosts/c1-n1', before: startOthers, until: STANDBY, after: othersHaveStandbys },
     { command: 'baton operator create', at: 'c1' },
+    { command: 'echo', at: 'c1' },
     ...JOINING,
     ...LEAVING,
   ])
   for (const { node } of nodesOf('c3')) await reader.end(node)
-  const token = `--authority-url ${CONTROL_PLANE} --token ann.token`
-  await reader.shown(`baton explain c1 ${token}`, /^Yes: /m, at('c1'))
-  expect(await reader.done(`baton switchover c1 --to c1-n2 ${token}`, at('c1'))).toContain('c1-n2 is master')
+  await reader.shown(`baton explain c1`, /^Yes: /m, at('c1'))
+  expect(await reader.done(`baton switchover c1 --to c1-n2`, at('c1'))).toContain('c1-n2 is master')
 })
 
 test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and replaces its key by another in the HSM', async () => {
-  const asOwner = (command: string) => reader.done(command, at('c2'))
+  const asOwner = (command: string) => reader.done(withContext('cy.context.json', command), at('c2'))
   const signer = '--signer-command "$SIGNER"'
+  await reader.done(
+    withContext('', `baton operator create --role client --name Cy --expires 1d ${GENESIS} ${signer} --out cy.token`),
+    at('c2'),
+  )
   const client = JSON.parse(await asOwner('baton key create --out client.json --json')).publicKey
   writeFileSync(at('c2/admit.jsonl'), `${JSON.stringify({ admit: { member: 'c2', key: client, agent: false } })}\n`)
   expect(await asOwner(`baton submit admit.jsonl ${signer} --public-key owner.public.pem`)).toContain('1 executed')
@@ -152,11 +162,10 @@ test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and repl
   await asOwner('$HSM --read-object --type pubkey --id 02 --output-file next.public.pem')
   const next = '"$HSM --sign --mechanism EDDSA --id 02 | base64"'
   const online = `--cluster c2 ${GENESIS} --authority-url ${CONTROL_PLANE}`
-  const rotate = `baton owner rotate-key ${online} ${signer} --new-public-key next.public.pem --out changes.jws --minter-out minter.jsonl`
+  const rotate = `baton owner rotate-key ${online} ${signer} --new-public-key next.public.pem --out changes.jws`
   const mistaken = await reader.run(`${rotate} --new-signer-command "$SIGNER"`, at('c2'))
   expect(mistaken).toMatchObject({ status: 78, output: expect.stringContaining('has not signed with the key') })
-  expect(await asOwner(`${rotate} --new-signer-command ${next}`)).toContain('recorded')
-  expect(await asOwner('baton submit minter.jsonl')).toContain('1 executed')
+  expect(await asOwner(`${rotate} --new-signer-command ${next}`)).toContain('the old key has no rights on the ledger')
 
   signerOfC2 = next
 
@@ -168,7 +177,7 @@ test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and repl
 
   writeFileSync(at('c2/record.jsonl'), '{"put":{"key":"c2/first","value":"from the HSM"}}\n')
   await asOwner(`baton submit record.jsonl --signer-command ${next} --public-key next.public.pem`)
-  await reader.shown(`baton query record c2/first ${GENESIS} --url c4-n1.x.example.org:7101`, /from the HSM/, at('c4'))
+  await shownOnHost('c4-n1', `baton query record c2/first --genesis ${at('c4/trade/genesis.json')}`, /from the HSM/)
 })
 
 test('[MB61, MB63] an owner objects to a claim, and a lost key is replaced', { timeout: 300_000 }, async () => {
@@ -204,7 +213,7 @@ test('[MB61, MB63] an owner objects to a claim, and a lost key is replaced', { t
           'c1',
           'c2',
         ])
-        await reader.shown('baton status', /c4-n1, c4-n2 +owner-key-claimed/)
+        await shownOnHost('c4-n1', 'baton status', /c4-n1, c4-n2 +owner-key-claimed/)
       },
     },
   ])
@@ -239,7 +248,8 @@ test('[FO1] no private key is in the folders of two parties', async () => {
     expect(holders.map((file) => file.party)).toEqual([party])
   }
   const asPem = files.filter(({ bytes }) => /PRIVATE KEY-----\s+[\w+/]{40}/.test(bytes.toString('latin1')))
-  expect(asPem.map(({ path }) => path)).toEqual([at('neutral/tls.key')])
+  const ofApis = NODES.map((node) => at('hosts', node, 'data/api.pem'))
+  expect(asPem.map(({ path }) => path).sort()).toEqual([...ofApis, at('neutral/tls.key')].sort())
 })
 
 function noteKey(party: string, output: string): void {
@@ -271,12 +281,16 @@ function send(path: string, party: string): void {
   if (dirname(path) !== party) cpSync(at(path), at(party, path.split('/').at(-1)!), { recursive: true })
 }
 
-/** c3 does not take the folder, but assembles its own. */
+/** c3 also assembles the same files, which makes another network. */
 async function handOut(): Promise<void> {
-  for (const bank of ['c1', 'c2']) send('neutral/trade', bank)
+  for (const bank of FOUNDERS) send('neutral/trade', bank)
   const terms = `--authority-url ${CONTROL_PLANE} --authority-public-key ${keys.authority} --control-plane-site outside`
-  await reader.done(`baton network assemble ${MEMBER_FILES.toReversed().join(' ')} --out trade ${terms}`, at('c3'))
-  await reader.done('diff -r c3/trade neutral/trade')
+  await reader.done(`baton network assemble ${MEMBER_FILES.toReversed().join(' ')} --out again ${terms}`, at('c3'))
+  const [agreed, again] = ['trade', 'again'].map((name) =>
+    JSON.parse(readFileSync(at('c3', name, 'genesis.json'), 'utf8')),
+  )
+  expect(again.createdAt).not.toBe(agreed.createdAt)
+  expect({ ...again, createdAt: agreed.createdAt }).toEqual(agreed)
 }
 
 async function compare(first: string): Promise<void> {
@@ -298,6 +312,11 @@ async function configureOthers(): Promise<void> {
 
 function startOthers(): void {
   for (const node of FIRST_NODES.slice(1)) reader.startNode(node)
+}
+
+async function othersHaveStandbys(): Promise<void> {
+  for (const bank of FOUNDERS.slice(1))
+    await shownOnHost(`${bank}-n1`, 'baton status', new RegExp(`${bank} +${bank}-n\\d +\\w +standby`))
 }
 
 function noteFingerprint(output: string): void {
@@ -359,6 +378,6 @@ async function refusedWhileAMemberIsAway(): Promise<void> {
   })
   for (const node of away) reader.startNode(node)
   // Each node has its own links and its own votes for the newest block, so this waits for the node that the page asks.
-  const dryRun = `baton member submit leave.signed.json --dry-run ${GENESIS} --url c1-n1.x.example.org:7101`
+  const dryRun = `baton member submit leave.signed.json --dry-run`
   await reader.shown(dryRun, /nothing was sent/, at('c1'))
 }

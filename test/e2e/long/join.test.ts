@@ -6,6 +6,7 @@ import { freePorts } from '../../../node-runtime/src/trial/local-network/free-po
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { operate } from '../../support/e2e/operator.ts'
 import { runBaton } from '../../unit/cli/run-baton.ts'
 
 const PER_SECOND = 40
@@ -113,8 +114,8 @@ describe('a node that joins a running network', () => {
     const refused = () =>
       network.events('c1-n1').filter(({ event, peer }) => event === 'link-refused' && peer === FRESH)
     await waitFor('a refusal that says why', STEP_MS_MAX, () => refused().some(({ reason }) => reason === 'revoked'))
-    const { stdout } = await runBaton(['node', 'list', '--genesis', network.files.genesisFile, ...authority()])
-    expect(stdout).toMatch(new RegExp(`${FRESH} .* revoked`))
+    const { output } = await operate(network, 'c2', 'node', 'list', '--genesis', network.files.genesisFile)
+    expect(output).toMatch(new RegExp(`${FRESH} .* revoked`))
     await network.node(FRESH).kill()
   })
 

@@ -95,16 +95,18 @@ function deployment(release = ANSWERED.at(-1)!) {
     readFileSync(join(unpackPart(release, 'keys', home), 'authority.key.json'), 'utf8'),
   )
   const base = `/v1/networks/${JSON.parse(genesis).network}`
-  const ask = async (url: string) => {
+  const ask = async (url: string, script: string) => {
+    // The registry itself needs a token, and the Worker of a release has no other route to it.
+    const registry = `${base}/clusters/c1${script === present ? '/health' : ''}`
     const said: (number | string)[] = []
-    for (const path of [`${base}/clusters/c1`, `${base}/masters`, '/healthz']) {
+    for (const path of [registry, `${base}/masters`, '/healthz']) {
       const answer = await fetch(`${url}${path}`)
       const { error, message } = (await answer.json()) as Record<string, string>
       said.push(answer.ok ? answer.status : `${error}: ${message}`)
     }
     return said
   }
-  return (variables: Record<string, string>, script = present) => during(variables, ask, script)
+  return (variables: Record<string, string>, script = present) => during(variables, (url) => ask(url, script), script)
 }
 
 const refused = (text: RegExp) => SERVES.map(() => expect.stringMatching(text))

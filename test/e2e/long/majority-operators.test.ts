@@ -117,7 +117,7 @@ test('[MJ1, ID8, RG9] the arbiter nodes replace a revoked master and no longer l
   const linked = async () => (await network.status(before.name))?.peers.connected
   await waitFor('its links to end', TOLD_MS_MAX, async () => (await linked()) === 0)
   await load.more(PER_SECOND)
-  const { output } = await baton('node', 'list', '--genesis', genesisFile, '--authority-url', authorityUrl)
+  const { output } = await asAt(authorityUrl, 'node', 'list', '--genesis', genesisFile)
   expect(output).toMatch(new RegExp(`${before.name} .* revoked`))
   await network.node(before.name).kill()
   await load.more(PER_SECOND)

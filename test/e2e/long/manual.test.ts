@@ -40,29 +40,36 @@ const ELSEWHERE = [
 const CAN_FAIL_OVER = /^Yes: /m
 const CONTROL_PLANE = 'https://baton.example.org'
 
+/** One computer runs all nodes. */
+const SLOW = { heartbeatMs: 250, suspectAfterMs: 2_500, masterTtlMs: 5_000, startupGraceMs: 5_000 }
+const slowly = () => ({ 'network init': 'network init --policy slow.json' })
+
 const reader = new ManualReader()
 const at = (...path: string[]) => join(reader.folder, ...path)
 
 beforeAll(async () => {
   writeFileSync(at('passphrase'), 'correct horse', { mode: 0o600 })
+  writeFileSync(at('slow.json'), JSON.stringify(SLOW))
   mkdirSync(reader.hosts)
   await reader.start({
     ...(await writeTlsFiles(reader.folder)),
     BATON_PASSPHRASE_FILE: at('passphrase'),
-    BATON_URL: 'c1-n1.x.example.org:7101',
   })
 })
 afterAll(() => reader.stop())
 
-test('README.md and deployment.md make a network, control-plane.md runs its control plane', async () => {
+test('README.md and deployment.md make a network, control-plane.md runs its control plane, and nodes.md a node', {
+  timeout: 480_000,
+}, async () => {
   await reader.follow('README.md', [{ command: 'npm pack', at: ROOT, after: takeTarball }])
   await reader.follow('docs/network/deployment.md', [
-    { command: 'baton network init', shows: /4 clusters, 12 nodes/, after: () => prepare('trade') },
+    { command: 'baton network init', words: slowly, shows: /4 clusters, 12 nodes/, after: () => prepare('trade') },
     {
       command: 'baton control-plane check',
       before: followControlPlane,
       shows: /4 of 4 answer/,
     },
+    { command: 'baton status', before: followNodes },
   ])
 })
 
@@ -80,17 +87,18 @@ async function followControlPlane(): Promise<void> {
   ])
 }
 
-test('nodes.md installs a node, and rebuilds it', async () => {
+/** Installs a node, and rebuilds it. */
+async function followNodes(): Promise<void> {
   for (const node of RUNNING) startFrom('trade', node)
   await reader.follow('docs/network/nodes.md', [
     { command: 'mkdir -p', at: 'trade/nodes' },
     { command: 'systemctl daemon-reload', at: 'hosts/c1-n1' },
-    { command: 'baton status', until: /c1-n1 +x +master[\s\S]*c1-n1,c1-n2/ },
+    { command: 'baton status', at: 'hosts/c1-n1', until: /c1-n1 +x +master[\s\S]*c1-n1,c1-n2/ },
     { command: 'systemctl stop', at: 'hosts/c1-n3' },
     { command: 'baton rebuild', at: 'hosts/c1-n3', answer: 'c1-n3', shows: /old database is in .*aside/ },
     { command: 'systemctl start', at: 'hosts/c1-n3' },
   ])
-})
+}
 
 test('backup.md copies a running node, verifies the copy, and restores it', async () => {
   const words = () => ({ '/mnt/backups': at('backups') })
@@ -113,7 +121,9 @@ test('backup.md copies a running node, verifies the copy, and restores it', asyn
 })
 
 test('submitting.md shows what a table becomes, and submits it', async () => {
-  await reader.done('baton key create --out client.json')
+  const key = keyIn(await reader.done('baton key create --out client.json'))
+  const admit = JSON.stringify({ admit: { member: 'c1', key, agent: false } })
+  await reader.done(`echo '${admit}' | baton submit - --key trade/owners/c1.key.pem`)
   writeFileSync(at('receivables.csv'), 'Invoice no.;Buyer;Amount\nAR-00123;Müller & Söhne;1.234,50\n')
   await reader.follow('docs/ledger/submitting.md', [
     { command: 'baton submit', shows: /receivable\/AR-00123/ },
@@ -139,7 +149,7 @@ test('policies.md changes the policy of a cluster', async () => {
     { command: 'baton policy change', shows: /policy 1 of c1 is in force/ },
     { command: 'baton policy change', shows: /c1 already has these values/ },
     { command: 'baton policy send', shows: /policy 2 of c1 is in force/ },
-    { command: 'baton policy propose', shows: /heartbeatBlockMs: 2000 → 30000/ },
+    { command: 'baton policy propose', shows: /heartbeatBlockMs: 10000 → 30000/ },
   ])
 })
 
@@ -165,19 +175,18 @@ test('keys.md joins a node and replaces every kind of key', async () => {
     { command: 'systemctl start', at: 'hosts/c1-n2' },
     { command: 'baton node rename-site', before: () => rmSync(at('next.jws')) },
     { command: 'baton node revoke', shows: /dry run: the key \S+ can never be used again/ },
+    { command: 'baton owner rotate-key', shows: /the old key has no rights on the ledger/ },
     {
       command: 'baton node certify',
       before: () => copyFileSync(at('hosts/c1-n1/node.certificate.jws'), at('node.certificate.jws')),
     },
-    { command: 'baton submit minter.jsonl', words: () => ({ host: 'c2-n1.x.example.org' }), shows: /1 executed/ },
     {
       command: 'baton owner rotate-key',
       // The owner of c1 can replace its key again when the window has ended.
-      words: () => ({ 'cluster c1': 'cluster c2' }),
+      words: () => ({ 'cluster c1': 'cluster c2', HEIGHT: '90000' }),
       before: async () => {
         copyFileSync(at('trade/owners/c2.key.pem'), at('owner.json'))
         rmSync(at('next-owner.json'))
-        rmSync(at('minter.jsonl'))
         await reader.done('baton key create --passphrase --out next-owner.json')
       },
     },
@@ -271,6 +280,13 @@ test('console.md starts the console with the token of that operator', async () =
   ])
 })
 
+test('access.md makes the context of a program', async () => {
+  await reader.follow('docs/network/access.md', [
+    { command: 'baton operator create', before: () => copyFileSync(at('trade/owners/c1.key.pem'), at('owner.json')) },
+    { command: 'BATON_CONTEXT', shows: /^block +\d+/m },
+  ])
+})
+
 test('client.md: its program submits a transaction and reads the record', async () => {
   await reader.follow('docs/ledger/client.md')
   const [program] = blocksOf(page('docs/ledger/client.md').text, 'ts')
@@ -283,11 +299,10 @@ test('restore.md makes a frozen registry grant again', async () => {
   const token = '--genesis genesis.json --owner-key trade/owners/c1.key.pem --out ann.token'
   rmSync(at('ann.token'))
   await reader.done(`baton operator create --cluster c1 --role owner --name Ann --expires 1d ${token}`)
+  const registry = `curl -s --oauth2-bearer "$(cat ann.token)" ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`
   let standby = ''
   const endStandby = async () => {
-    const { master, syncSet } = JSON.parse(
-      await reader.done(`curl -s ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`),
-    ).state
+    const { master, syncSet } = JSON.parse(await reader.done(registry)).state
     standby = syncSet.find((node: string) => node !== master)
     await reader.end(standby)
   }
@@ -299,7 +314,7 @@ test('restore.md makes a frozen registry grant again', async () => {
       command: 'baton restore freeze',
       answer: 'c1',
       before: async () => {
-        await reader.shown(`curl -s ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`, /"frozen":null/)
+        await reader.shown(registry, /"frozen":null/)
         reader.startNode(standby)
         await reader.shown('baton explain c1', CAN_FAIL_OVER)
       },
@@ -316,13 +331,13 @@ test('upgrades.md renews the control plane and restarts a node', async () => {
   await reader.follow('docs/upgrade/upgrades.md', [{ command: 'systemctl restart', at: 'hosts/c1-n1' }])
 })
 
-test('security.md makes a token for the API, which a node then asks for', async () => {
-  await reader.follow('docs/reference/security.md')
-  const config = at('hosts/c1-n1/baton.toml')
-  writeFileSync(config, readFileSync(config, 'utf8').replace('[api]', `[api]\ntokens = "${at('api.tokens')}"`))
-  await reader.restart('c1-n1')
-  await reader.shown('BATON_API_TOKEN_FILE=app.token baton block latest', /^block +\d+/m)
-  expect((await reader.run('baton block latest')).output).toContain('UNAUTHENTICATED')
+test('security.md makes a token for the API, which a node then accepts', async () => {
+  const onHost = ['openssl', 'echo', 'chmod'].map((command) => ({ command, at: 'hosts/c1-n1' }))
+  await reader.follow('docs/reference/security.md', onHost)
+  const latest =
+    'BATON_CONTEXT= BATON_API_CA=hosts/c1-n1/data/api-ca.pem baton block latest --url https://c1-n1.x.example.org:7101'
+  await reader.shown(`BATON_API_TOKEN_FILE=hosts/c1-n1/app.token ${latest}`, /^block +\d+/m)
+  expect((await reader.run(latest)).output).toContain('UNAUTHENTICATED')
 })
 
 test('kubernetes.md writes the manifests of a member', async () => {
@@ -331,6 +346,7 @@ test('kubernetes.md writes the manifests of a member', async () => {
 
 test('own-arbiter.md replaces the host of an arbiter node', async () => {
   await reader.endAll()
+  reader.newTerminal()
   rmSync(reader.hosts, { recursive: true })
   for (const file of ['ann.token', 'next.jws']) rmSync(at(file))
   let publicKey = ''
@@ -338,16 +354,17 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
   await reader.follow('docs/network/own-arbiter.md', [
     {
       command: 'baton network init',
+      words: slowly,
       after: async () => {
         prepare('own')
         copyFileSync(at('own/genesis.json'), at('genesis.json'))
         copyFileSync(at('own/owners/c1.key.pem'), at('owner.json'))
         for (const node of ['c1-n1', 'c1-n2', 'c1-n3']) startFrom('own', node)
-        const token = '--genesis genesis.json --owner-key owner.json --out ann.token'
+        const token = '--genesis own/genesis.json --owner-key owner.json --out ann.token'
         await reader.done(`baton operator create --cluster c1 --role operator --name Ann --expires 1d ${token}`)
       },
     },
-    { command: 'baton explain', until: CAN_FAIL_OVER },
+    { command: 'BATON_CONTEXT', until: CAN_FAIL_OVER },
     {
       command: 'sudo -u baton baton key rotate',
       at: 'hosts/c1-n2',
@@ -374,7 +391,7 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
     { command: 'systemctl start', at: 'hosts/c1-n2' },
   ])
   await reader.shown(
-    'baton explain c1 --authority-url http://c1-n2.y.example.org:7101 --token ann.token',
+    'BATON_CONTEXT=ann.context.json baton explain c1 --authority-url https://c1-n2.y.example.org:7101',
     CAN_FAIL_OVER,
   )
 })
@@ -400,15 +417,8 @@ function takeTarball(): void {
   rmSync(join(ROOT, tarball))
 }
 
-/** All hosts are this one: each node listens on an address of its own. A slower preset suits it, as configuration.md says how. */
+/** All hosts are this one: each node listens on an address of its own. */
 function prepare(network: string): void {
   const files = readdirSync(at(network), { recursive: true, encoding: 'utf8' }).map((file) => at(network, file))
-  for (const file of files.filter((path) => path.endsWith('/genesis.json'))) {
-    const genesis = JSON.parse(readFileSync(file, 'utf8'))
-    for (const { policy } of genesis.clusters) {
-      Object.assign(policy, { heartbeatMs: 250, suspectAfterMs: 2_500, masterTtlMs: 5_000, startupGraceMs: 5_000 })
-    }
-    writeFileSync(file, JSON.stringify({ ...genesis, heartbeatBlockMs: 2_000 }))
-  }
   for (const file of files.filter((path) => path.endsWith('/baton.toml'))) listenAlone(file)
 }

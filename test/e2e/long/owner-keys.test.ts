@@ -114,7 +114,7 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   const away = master === 'c1-n1' ? 'c1-n2' : 'c1-n1'
   await network.node(away).kill()
 
-  const told = await rotate(...ofC1('--minter-out', at('minter.jsonl')))
+  const told = await rotate(...ofC1())
   const toldAt = Date.now()
   expect(told).toMatchObject({
     status: 0,
@@ -131,14 +131,12 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   expect(await rotate(...ofC1())).toMatchObject({ status: 0, errors: expect.stringMatching(printedTimes('--window')) })
   expect(readFileSync(at('owner-c1.jws'), 'utf8').trim().split('\n')).toHaveLength(1)
 
-  // The chain learns of the new key by a transaction signed with the old one (LE13). It is identical however often it is created.
+  // The same command has told the chain of the new key, by a transaction signed with the old one (LE13).
   const url = `http://${network.node('c2-n1').files.apiAddress}`
-  expect(await rotate(...ofC1('--minter-out', at('minter.jsonl')))).toMatchObject({
-    status: 0,
-    errors: expect.stringMatching(printedTimes('--window')),
-  })
-  const submitted = await baton('submit', at('minter.jsonl'), '--url', url, '--json')
-  expect(submitted).toMatchObject({ status: 0, output: expect.stringContaining('"ok":true') })
+  const replaced = JSON.parse(
+    await succeeds('query', 'minter', genesis.clusters[0]!.ownerKeys[0]!, '--url', url, '--json'),
+  )
+  expect(replaced).toMatchObject({ value: { mints: false, replacedBy: next } })
   const minter = JSON.parse(await succeeds('query', 'minter', next, '--url', url, '--json'))
   expect(minter).toMatchObject({ value: { mints: true, replacedBy: null } })
   await succeeds('key', 'create', '--out', at('third.jwk'))

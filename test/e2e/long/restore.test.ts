@@ -136,7 +136,8 @@ function databases(): string {
 }
 
 async function stateOf(cluster: string): Promise<RegistryView> {
-  const answer = await fetch(`${network.authorityUrl}/v1/networks/e2e/clusters/${cluster}`)
+  const headers = { authorization: `Bearer ${network.files.context.clusters[0]!.operatorToken}` }
+  const answer = await fetch(`${network.authorityUrl}/v1/networks/e2e/clusters/${cluster}`, { headers })
   return ((await answer.json()) as { state: RegistryView }).state
 }
 

@@ -85,7 +85,7 @@ export class SdkChain {
   /** Types the first command that begins so, with these words in place of its own. */
   types(start: string, words: Readonly<Record<string, string>> = {}, ...more: string[]) {
     const here: typeof words = { '~/.gaia': this.chain.home('c1').folder, gaiad: this.#program, ...words }
-    const line = new RegExp(`^ *baton (${start}.*)`, 'm').exec(this.#commands)![1]!
+    const line = new RegExp(`^ *(?:BATON_CONTEXT=\\S+ )?baton (${start}.*)`, 'm').exec(this.#commands)![1]!
     return baton(...line.split(' ').map((word) => here[word] ?? word), ...more)
   }
 
@@ -100,6 +100,7 @@ export class SdkChain {
     this.#commands += await must(
       this.types('cometbft init', { cluster, 'val1.example.org,val2.example.org,val3.example.org': hosts }),
     )
+    process.env.BATON_CONTEXT = join(cluster, 'access/context.json')
     const key = join(this.chain.home('c1').folder, 'config/priv_validator_key.json')
     await must(baton('cometbft', 'split', key, '--nodes', NODES.join(), '--out', shares))
     this.#watchdog.start()

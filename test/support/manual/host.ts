@@ -62,7 +62,7 @@ export class ManualHost {
   async done(command: string, at?: string, typed?: Typed): Promise<string> {
     const { status, output } = await this.run(command, at, typed)
     if (status !== 0 && !FOLLOWS.test(command)) throw this.failure(`${command}: status ${status}`, output)
-    if (/^(export|cd) /.test(command)) this.#terminal += `${command}\n`
+    if (/^(export|cd) /.test(command)) this.#terminal += `${command.replaceAll('$PWD', at ?? this.folder)}\n`
     return output
   }
 
