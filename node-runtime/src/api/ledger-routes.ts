@@ -16,7 +16,6 @@ import { Subscribers } from './block-stream/subscribers.ts'
 import type { BlockSummary, ChainService, Search } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
 import { readParameters } from './parameters.ts'
-import { knownProofs } from './proof-version.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
 import { ROUTES, type Route, type RouteName } from './route-table.ts'
 import { sourceOf } from './time-slices.ts'
@@ -94,7 +93,7 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
     const { path, proofVersion } = parametersOf('GET /v1/query', request)
     const source = sourceOf(env.incoming)
     open.checkRoom(source)
-    return reply(await mainThread.query(source, path, knownProofs(proofVersion, request.header('user-agent'))))
+    return reply(await mainThread.query(source, path, proofVersion ?? 'unnamed'))
   })
 }
 

@@ -6,14 +6,6 @@ import { versionOf } from '@baton/shared/core/chain/proofs/state-proof'
 /** The newest version of proofs that a reader knows. `unnamed`: it has named none, and need not want a proof. */
 export type KnownProofs = number | 'unnamed'
 
-/**
- * The client libraries up to 0.3.0 name no version, and take an answer without a proof for a lie too. Unlike browsers, curl and the HTTP clients of
- * other languages, they send no `User-Agent`.
- */
-export function knownProofs(named: number | undefined, userAgent: string | undefined): KnownProofs {
-  return named ?? (userAgent ? 'unnamed' : 1)
-}
-
 /** @throws BatonError PROTOCOL_VERSION, a code that every released client knows and does not retry */
 export function answerFor(known: KnownProofs, answer: QueryAnswer): QueryAnswer & { readonly unproven?: string } {
   const { proof, reads, ...rest } = answer

@@ -1,5 +1,7 @@
 /** Declares all commands. Each group of `baton --help` is a folder, whose `commands.ts` declares the commands of that group. */
+
 import type { Command } from 'commander'
+import { addAllowStale } from './allow-stale.ts'
 import * as chain from './chain/commands.ts'
 import * as create from './create/commands.ts'
 import { BY_CONTEXT } from './implied-by-context.ts'
@@ -17,6 +19,7 @@ const GROUPS = [create, members, run, inspect, operate, owner, chain]
 export async function buildProgram(argv: readonly string[]): Promise<Command> {
   const program = rootCommand((root) => {
     for (const { HEADING, addCommands } of GROUPS) addCommands(root.commandsGroup(HEADING))
+    addAllowStale(root)
   }, BY_CONTEXT)
   await addDemoCases(program, argv[0] ?? '')
   return program

@@ -8,8 +8,6 @@ interface Relation {
   /** It has no effect together with this option, or without it. */
   readonly beside?: string
   readonly without?: string
-  /** The command would do less than it is asked for. Otherwise it goes on with a warning, because scripts pass the same options to several calls. */
-  readonly isRefused?: true
 }
 
 /** By command. Where a command can say more about a wrong pair, it checks that itself. */
@@ -24,8 +22,8 @@ export const RELATIONS: Readonly<Record<string, readonly Relation[]>> = {
     ...['--location', '--jurisdiction', '--preset', '--yes'].map((option) => ({ option, without: '--trial' })),
   ],
   'node revoke': [
-    { option: '--key', beside: '--join-token', isRefused: true },
-    { option: '--certificate', beside: '--join-token', isRefused: true },
+    { option: '--key', beside: '--join-token' },
+    { option: '--certificate', beside: '--join-token' },
   ],
   'owner rotate-key': [
     { option: '--minter-until', beside: '--authority-url' },
@@ -41,20 +39,18 @@ export function watchOptions(command: CommandUnknownOpts, words: readonly string
     // Commander's own listener has stored the value.
     command.on(`option:${option.name()}`, () => {
       const value: unknown = command.getOptionValue(option.attributeName())
-      // No error: scripts put their own value after a default.
       if (given.has(option.long) && !keeps(value, given.get(option.long)))
-        process.stderr.write(`warning: ${option.long} is given more than once, and only the last one counts\n`)
+        command.error(`error: ${option.long} is given twice, with different values`, { exitCode: EXIT_USAGE })
       given.set(option.long, value)
     })
   }
   const relations = RELATIONS[words.join(' ')]
   if (relations === undefined) return
   command.hook('preAction', () => {
-    for (const { option, beside, without, isRefused } of relations) {
+    for (const { option, beside, without } of relations) {
       if (!given.has(option) || (beside === undefined ? given.has(without) : !given.has(beside))) continue
       const other = beside === undefined ? `without ${without}` : `together with ${beside}`
-      if (isRefused) command.error(`error: ${option} has no effect ${other}`, { exitCode: EXIT_USAGE })
-      process.stderr.write(`warning: ${option} has no effect ${other}\n`)
+      command.error(`error: ${option} has no effect ${other}`, { exitCode: EXIT_USAGE })
     }
   })
 }

@@ -77,7 +77,9 @@ export interface BatonClientOptions {
   readonly attemptMs?: number
   /** Time limit of a call with all its attempts. The first attempt always has `attemptMs`. Default 30,000 ms. */
   readonly retryForMs?: number
-  /** Called when a read takes the answer of a node that cannot know the present state, because no other node knows better. */
+  /** If no node can know the present state, a read returns the best old answer. Default: it fails with STALE when its time is over. */
+  readonly allowStale?: boolean
+  /** Called when a read returns such an answer. */
   readonly onStale?: (node: { readonly url: string; readonly stale: Stale }) => void
 }
 
@@ -111,6 +113,7 @@ export class BatonClient {
   readonly #others: OtherNodes
   readonly #survey: NoticeSurvey
   readonly #onStale: BatonClientOptions['onStale']
+  readonly #allowStale: boolean
   readonly #proven: ProvenReads
   readonly #closed = new AbortController()
   readonly #attemptMs: number
@@ -148,6 +151,7 @@ export class BatonClient {
     const { refreshMs = REFRESH_MS } = options
     const nodes = () => this.#choice.all
     this.#onStale = options.onStale
+    this.#allowStale = options.allowStale ?? false
     this.#others = new OtherNodes(this.#choice)
     const survey = new NoticeSurvey(this.#known, this.#others, refreshMs, route)
     this.#survey = survey
@@ -526,8 +530,8 @@ export class BatonClient {
     return this.#withNodes(this.#timeOf(takes.options(options)), about, (ask) => ask({ method: 'GET', path, field }))
   }
 
-  #timeOf({ retryForMs = this.#retryForMs, signal }: CallOptions = {}): CallTime {
-    return new CallTime(retryForMs, this.#attemptMs, signal)
+  #timeOf({ retryForMs = this.#retryForMs, signal, allowStale = this.#allowStale }: CallOptions = {}): CallTime {
+    return new CallTime(retryForMs, this.#attemptMs, signal, allowStale)
   }
 
   #attempt<Read>(time: CallTime, work: (get: Get, stale: () => Stale | null) => Promise<Read>): Promise<Read> {
@@ -543,7 +547,8 @@ export class BatonClient {
     const lacking = new Set<Endpoint>()
     const able = (chosen: Endpoint | null) =>
       chosen !== null && lacking.has(chosen) ? this.#choice.besides(lacking, asked) : chosen
-    const reader = about === 'chain' ? { genesis: this.#known.trust?.members.genesis, onStale: this.#onStale } : {}
+    const ofChain = { genesis: this.#known.trust?.members.genesis, allowStale: time.allowStale, onStale: this.#onStale }
+    const reader = about === 'chain' ? ofChain : { allowStale: true }
     const knowing = about === 'node' ? null : new KnowingRead(this.#others, reader)
     const hedging: Hedging<Read> = {
       ask: async (endpoint, watch) => {

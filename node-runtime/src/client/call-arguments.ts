@@ -73,6 +73,7 @@ export const CLIENT_OPTIONS = z.strictObject({
   connections: orNull(count),
   attemptMs: count.max(TIMER_MAX_MS).optional(),
   retryForMs: orNull(duration),
+  allowStale: z.boolean('must be true or false').optional(),
   onStale: z.custom((value) => typeof value === 'function', 'must be a function').optional(),
 })
 
@@ -81,6 +82,7 @@ export const nonce = text.max(LIMITS.nonceCharacters)
 /** A program may pass the options of `sign` to the calls that follow it. */
 const CALL_OPTIONS = z.strictObject({
   retryForMs: orNull(duration),
+  allowStale: z.boolean('must be true or false').optional(),
   signal: orNull(signal),
   nonce: nonce.optional(),
   until: height.optional(),
@@ -103,8 +105,12 @@ export function options<Options extends CallOptions>(given: Options | undefined,
 }
 
 /** The options that a call passes on to the calls that it makes. */
-export function callOptionsIn({ retryForMs, signal }: CallOptions): CallOptions {
-  return { ...(retryForMs === undefined ? {} : { retryForMs }), ...(signal === undefined ? {} : { signal }) }
+export function callOptionsIn({ retryForMs, signal, allowStale }: CallOptions): CallOptions {
+  return {
+    ...(retryForMs === undefined ? {} : { retryForMs }),
+    ...(signal === undefined ? {} : { signal }),
+    ...(allowStale === undefined ? {} : { allowStale }),
+  }
 }
 
 export const signedBytes = z.preprocess(

@@ -13,17 +13,21 @@ export interface CallOptions {
   readonly retryForMs?: number
   /** Ends the call with the reason of the signal. The outcome of a transaction is then unknown. */
   readonly signal?: AbortSignal
+  /** Replaces the value of the client. */
+  readonly allowStale?: boolean
 }
 
 export class CallTime {
   readonly signal: AbortSignal | undefined
+  readonly allowStale: boolean
   readonly #began = performance.now()
   readonly #retryForMs: number
   readonly #limitMs: number
   #failure: unknown = null
 
   /** @param attemptMs the first attempt has this time, also if `retryForMs` is less */
-  constructor(retryForMs: number, attemptMs: number, signal: AbortSignal | undefined) {
+  constructor(retryForMs: number, attemptMs: number, signal: AbortSignal | undefined, allowStale = false) {
+    this.allowStale = allowStale
     this.signal = signal
     this.#retryForMs = retryForMs
     this.#limitMs = Math.max(retryForMs, attemptMs)
@@ -54,7 +58,7 @@ export class CallTime {
 
   /** For a request beside the call, whose failure is not that of the call. */
   aside(retryForMs = 0): CallTime {
-    return new CallTime(Math.min(retryForMs, this.#retryForMs - this.usedMs), this.leftMs, this.signal)
+    return new CallTime(Math.min(retryForMs, this.#retryForMs - this.usedMs), this.leftMs, this.signal, this.allowStale)
   }
 
   /** Waits before another attempt. False at once if no time would be left for it. @throws the reason of the signal */

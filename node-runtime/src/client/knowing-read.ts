@@ -1,8 +1,10 @@
-/** API25: one read of the client. It leaves a node that cannot know the present state, if another node knows better. */
+/** API25: one read of the client. It takes no answer of a node that cannot know the present state, unless the caller allows that. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import type { Stale } from '../api/stale.ts'
 import type { Endpoint, EndpointRequest, SaidOfItself } from './endpoint.ts'
 import type { OtherNodes } from './other-nodes.ts'
+import { staleError } from './stale-reads.ts'
 
 type Ask = (request: EndpointRequest) => Promise<unknown>
 /** Makes the requests of one attempt. `stale` tells what their node has said of itself. */
@@ -11,6 +13,7 @@ export type Work<Read> = (ask: Ask, stale: () => Stale | null, node: Endpoint) =
 interface Reader {
   /** The hash that a node must not contradict. */
   readonly genesis?: string | undefined
+  readonly allowStale: boolean
   readonly onStale?: ((node: { readonly url: string; readonly stale: Stale }) => void) | undefined
 }
 
@@ -46,7 +49,7 @@ export class KnowingRead {
     return better
   }
 
-  /** A refusal such as NOT_FOUND is an answer too, and can be as old. @throws KnownBetter, OtherNetwork; what `work` throws */
+  /** A refusal such as NOT_FOUND is an answer too, and can be as old. @throws KnownBetter, OtherNetwork, BatonError STALE; what `work` throws */
   attempt<Read>(node: Endpoint, ask: Ask, work: Work<Read>): Promise<Read> {
     let taken: Stale | null = null
     const judge = async ({ stale, genesis }: SaidOfItself) => {
@@ -58,6 +61,7 @@ export class KnowingRead {
         node.silence.failed()
         throw new KnownBetter(`${better.url} knows better than ${node.url}`)
       }
+      if (!this.#reader.allowStale) throw staleError(node.url, stale)
       taken = stale
       this.#reader.onStale?.({ url: node.url, stale })
     }

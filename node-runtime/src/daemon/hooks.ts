@@ -41,6 +41,8 @@ interface Signals {
   stalled: [ms: number]
   /** An alert has begun or ended. */
   alert: [message: AlertMessage]
+  /** HI3: a read of the store has failed, perhaps because of damage. */
+  readFailed: [error: unknown]
   /** The metrics are about to be read: set the gauges. */
   metrics: []
 }

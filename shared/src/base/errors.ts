@@ -59,6 +59,7 @@ export const ERROR_CODES = {
   NOT_MASTER: { owner: 'fenced', status: 503 },
   LOWER_TOKEN: { owner: 'fenced', status: 409 },
   TOKEN_CONFLICT: { owner: 'fenced', status: 409 },
+  STALE: { owner: 'fenced', status: 503 },
   NOT_HELD: { owner: 'fenced', status: 503 },
   IDENTITY_IN_USE: { owner: 'fenced', status: 409 },
 

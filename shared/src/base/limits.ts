@@ -151,7 +151,7 @@ export const LIMITS = {
   stuckAfterMs: 30_000 as Ms,
   /** RG14: what only a failover uses is tried this often. */
   probeEveryMs: 60_000 as Ms,
-  /** HI3: the scan of the stored blocks works in slices of this length, for this part of the time, and rests before each pass. */
+  /** HI3: each scan, of the stored blocks and of the state, works in slices of this length, for this part of the time, and rests before each pass. */
   scanSliceMs: 2 as Ms,
   scanPart: 0.01,
   scanRestMs: 10_000 as Ms,

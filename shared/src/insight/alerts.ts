@@ -643,6 +643,13 @@ const TABLE = {
     remedy:
       'Correct its program if that is the cause, then [rebuild it](network/nodes.md#rebuild-a-node), unless it is repairing itself. A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },
+  'state-damaged': {
+    ...FAULT,
+    fix: ['rebuild', 'decide'],
+    meaning:
+      'An entry of the stored state contradicts its hash. The node does not serve it, and [repairs itself](network/nodes.md#damaged-state) once another node is master.',
+    remedy: 'Check the disk. If the node does not repair itself, [rebuild it](network/nodes.md#rebuild-a-node).',
+  },
   'module-ended-node': {
     ...WARNING,
     traits: ['starts-at-zero'],
@@ -656,7 +663,7 @@ const TABLE = {
     traits: ['starts-at-zero'],
     fix: [],
     meaning:
-      'The node computed a wrong result, and has [repaired itself](../shared/RULES.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
+      'The node had a wrong result or a damaged state, and has [repaired itself](../shared/RULES.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
     remedy:
       'Check the memory and the program of that host. The message says whether the folder may be deleted, or may have [a last copy](storage/copies.md).',
   },

@@ -60,6 +60,9 @@ function addSubmit(program: Command) {
     .option('--skip <lines>', 'for tables: rows to leave out, such as 7,20-22 or hidden', skipOption)
     .option('--trim', 'for tables: remove spaces around cells, and invisible characters')
     .option('--accept <doubts>', `sign as written despite these doubts: ${DOUBT_KINDS.join(', ')}`, acceptOption)
+    .option('--no-references', 'also make payments without a reference, which the ledger cannot tell from a repeat')
+    .option('--count <payments>', 'refuse the file unless it has this many payments', wholeNumber)
+    .option('--total <amount>', 'refuse the file unless its payments add up to this, written like its amounts')
     .option('--seal-for <reader>', 'seal every record, so that only this account opens it; can be repeated', collect)
     .option('--archive <folder>', 'to resume a run whose blocks the nodes have dropped: an archive that has them')
     .option(

@@ -8,7 +8,7 @@ import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import type { BlockPage } from '../../client/block-range.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
-import { staleWarning } from '../../client/with-network.ts'
+import { STALE_READS } from '../../client/stale-reads.ts'
 import { type Cell, CSV_START, csvLine } from '../../ledger-tools/export/csv.ts'
 import { openOutput } from '../../ledger-tools/export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from '../../ledger-tools/export/rows.ts'
@@ -52,7 +52,7 @@ export async function exportChain(what: string, options: Options['export']): Pro
       ...trust,
       urls: nodeUrls(url),
       retryForMs: RETRY_MS,
-      onStale: staleWarning(),
+      ...STALE_READS,
     })
     return made
   }

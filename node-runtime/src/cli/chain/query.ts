@@ -5,7 +5,7 @@ import type { BatonClient } from '../../client/baton-client.ts'
 import { envelopeIn, open } from '../../client/sealed/envelope.ts'
 import { type Opener, withOpened } from '../../ledger-tools/opened.ts'
 import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
+import { print, printJson, printWarning } from '../../platform/program/command-io.ts'
 import { amountsIn, tellAmounts } from './amounts.ts'
 import { openerOf, prove, type ReadOptions, withReadingClient } from './proving.ts'
 
@@ -21,6 +21,8 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
     if (kind === 'transaction') return await showTransaction(client, key, options, opener)
     const { genesis, json } = options
     const read = await (genesis === undefined ? said(client(), kind, key) : proven(kind, key, genesis, options))
+    if (kind === 'balance' && read.value === 0)
+      await requireAsset(key.slice(key.indexOf('/') + 1), read.height, client, options)
     if (kind === 'record' && read.value !== null) await checkSealing(key, read.value, opener, options)
     const answer = opener === null ? read : { ...read, value: await withOpened(read.value, opener, key) }
     if (json) printJson(answer)
@@ -30,8 +32,6 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
       })
     else print(JSON.stringify(answer.value, null, 2))
     await tellAmounts(client, amountsIn(kind, key, answer.value), options)
-    if (kind === 'balance' && answer.value === 0)
-      await warnOfUnknownAsset(client(), key.slice(key.indexOf('/') + 1), options)
   })
 }
 
@@ -43,18 +43,19 @@ async function checkSealing(key: string, record: unknown, opener: Opener | null,
   if (opener === null) {
     if (isSealed && !options.json) process.stderr.write('the value is sealed: a reader opens it with --reading-key\n')
   } else if (isSealed) await open({ genesis: opener.genesis, key }, value, opener.keys)
-  else warn('the value is not sealed: every member reads it', options)
+  else printWarning('the value is not sealed: every member reads it', options)
 }
 
-function warn(note: string, { json }: ReadOptions): void {
-  process.stderr.write(`${json ? JSON.stringify({ note }) : `warning: ${note}`}\n`)
-}
-
-/** Only a warning: scripts of released versions rely on the 0 and on the exit status. */
-async function warnOfUnknownAsset(client: BatonClient, asset: string, options: ReadOptions): Promise<void> {
-  const answer = await client.query(`asset/${asset}`, { retryForMs: 0 }).catch(() => null)
-  if (answer?.value !== null) return
-  warn(`the node has no asset ${JSON.stringify(asset)} at height ${answer.height}: check its name`, options)
+/** The ledger has the balance 0 for every name. */
+async function requireAsset(asset: string, height: number, client: () => BatonClient, options: ReadOptions) {
+  const { save: _, genesis, ...reading } = options
+  const { value } = await (genesis === undefined
+    ? client().query(`asset/${asset}`)
+    : prove({ query: `asset/${asset}` }, genesis, { ...reading, json: true }))
+  if (value !== null) return
+  throw new BatonError('NOT_FOUND', `there is no asset ${JSON.stringify(asset)} at height ${height}`, {
+    remedy: 'check its name: an asset is written MEMBER/NAME, such as c1/eur',
+  })
 }
 
 async function said(client: BatonClient, kind: string, key: string) {

@@ -3,8 +3,6 @@ import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
 import { withNetwork } from '../../client/with-network.ts'
-import type { InputLine } from '../../ledger-tools/input/input-line.ts'
-import { type InputOptions, readLines } from '../../ledger-tools/input/lines.ts'
 import { watchChain, withChain } from '../../ledger-tools/submit/chain-notice.ts'
 import { checkFile, inputOf, readingOf } from '../../ledger-tools/submit/input.ts'
 import { preview } from '../../ledger-tools/submit/preview.ts'
@@ -55,24 +53,31 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
   const { client, terminal } = surroundings
   const given = inputOf(options)
   const pair = await keyOf(options)
-  const { plan, sheet, input } = await checkFile(file, given, client, pair?.publicKey ?? null)
+  const { plan, checks, sheet, isPipe, ahead, lines } = await checkFile(
+    file,
+    { given, options },
+    client,
+    pair?.publicKey ?? null,
+  )
   if (pair === null && plan?.unsigned) throw withoutKey(plan.unsigned)
-  const source = sourceOf(file, input, plan === null)
+  const isSealed = given.sealFor !== undefined
   const tally: Tally = { total: plan?.total ?? null, skipped: 0, executed: 0, refused: 0, failed: 0 }
   const stopWatching = watchChain(client, tally, (text) => process.stderr.write(`${CLEAR}${text}`))
   const sealing = new Sealing(() => provingClient(client, options))
   let status: number | null = null
   try {
-    if (plan !== null) await sealing.check(plan, input.sealFor !== undefined)
+    if (plan !== null) await sealing.check(plan, isSealed, client)
     const resumed = await resume({
       file,
       sheet,
-      reading: readingOf(input),
+      reading: readingOf(given),
+      isPipe,
+      isSealed,
       options,
       client,
       pair,
       plan,
-      lines: source.ahead,
+      lines: ahead,
       terminal,
       archived: archivedIn(options),
     })
@@ -84,7 +89,7 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
     const stopDrawing = process.stderr.isTTY && !options.json ? drawProgress(tally, start, process.stderr) : null
     try {
       const report = new Report(tally, options.json === true)
-      await sendLines(source.lines, { file, client, pair, sealing, plan, resumed, report, stopped, pace: options })
+      await sendLines(lines, { file, client, pair, sealing, plan, checks, resumed, report, stopped, pace: options })
       status = stopped.aborted ? INTERRUPTED : tally.failed + tally.refused > 0 ? EXIT_STATUS.client : 0
       return status
     } finally {
@@ -93,7 +98,7 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
       await resumed.close(status === 0)
     }
   } catch (error) {
-    throw await withChain(error, client, howToGoOn(error, plan === null && options.resume === undefined, options))
+    throw await withChain(error, client, howToGoOn(error, isPipe && options.resume === undefined, options))
   } finally {
     stopWatching()
     await sealing.close()
@@ -121,23 +126,6 @@ async function provingClient(client: BatonClient, options: SubmitOptions): Promi
   await checkNetwork(client, trust.genesis, options)
   const retryForMs = options.retryFor * 1_000
   return new BatonClient({ ...apiCredentials(), ...trust, urls: nodeUrls(options.url), retryForMs })
-}
-
-/** `ahead` reads the input before `lines` does. Of a stream, it keeps all lines in memory for that. */
-function sourceOf(file: string, input: InputOptions, isReadOnce: boolean) {
-  let kept: InputLine[] | null = null
-  return {
-    async *ahead(): AsyncGenerator<InputLine> {
-      kept = isReadOnce ? [] : null
-      for await (const line of readLines(file, input)) {
-        kept?.push(line)
-        yield line
-      }
-    },
-    async *lines(signal: AbortSignal): AsyncGenerator<InputLine> {
-      yield* kept ?? readLines(file, { ...input, signal })
-    },
-  }
 }
 
 function howToGoOn(error: unknown, isForgotten: boolean, { restart }: ResumeOptions): string {

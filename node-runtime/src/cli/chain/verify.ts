@@ -24,12 +24,12 @@ export async function verify(path: string, options: VerifyOptions): Promise<void
     throw new BatonError('BAD_REQUEST', '--archive goes with --execute. To verify an archive, give it as the argument')
   if (!given.isFolder) {
     if (options.execute === true) throw new BatonError('BAD_REQUEST', `--execute is for a folder, and ${path} is none`)
-    if (options.at !== undefined) process.stderr.write('warning: --at has no effect without a folder\n')
+    if (options.at !== undefined) throw new BatonError('BAD_REQUEST', `--at is for a folder, and ${path} is none`)
   }
   const kind = KINDS.find(({ fits }) => fits(given))
   if (kind === ARCHIVE && options.execute === true) {
-    const instead = 'To execute its blocks, run `baton verify BACKUP --execute --archive ARCHIVE`'
-    process.stderr.write(`warning: --execute has no effect on an archive. ${instead}\n`)
+    const remedy = 'to execute its blocks, run `baton verify BACKUP --execute --archive ARCHIVE`'
+    throw new BatonError('BAD_REQUEST', '--execute has no effect on an archive', { remedy })
   }
   if (kind !== undefined) return kind.verify(given, options)
   throw new BatonError('BAD_REQUEST', `${path} is nothing that can be verified, or its beginning is damaged`, {

@@ -8,6 +8,7 @@ import { loadConfig } from '../../daemon/load-config.ts'
 import { AddressBook } from '../../daemon/membership/address-book.ts'
 import { readAddresses, type StoredAddresses } from '../../daemon/membership/address-file.ts'
 import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
 
@@ -27,6 +28,8 @@ export async function networkFirewall(file: string, { json }: OutputOptions): Pr
   const firewall = warning === null ? found : { ...found, warnings: [...found.warnings, warning] }
   if (json) printJson(firewall)
   else print(describe(firewall).join('\n'))
+  // The rules lack the nodes that have joined.
+  if (warning !== null) process.exitCode = EXIT_STATUS.config
 }
 
 /** Those of the configuration, and what the node has learned if it has run here. It has verified what it stores. */

@@ -14,7 +14,7 @@ const BLOCKS_A_SECOND = 100
 /** The time between the blocks of an idle chain, which the members may have changed since genesis. Undefined if no node says it. */
 export function askIdleMs(url: readonly string[]): Promise<number | undefined> {
   const ask = async (client: BatonClient) => (await client.members()).set.policy.heartbeatBlockMs
-  return withNetwork({ url, retryForMs: 0, onStale() {} }, ask).catch(() => undefined)
+  return withNetwork({ url, retryForMs: 0 }, ask).catch(() => undefined)
 }
 
 /** @param idleMs between the blocks of an idle chain, if that is known */

@@ -43,8 +43,9 @@ export async function backup(data: string | undefined, options: BackupOptions): 
   )
   const { dataFolder, genesisFile, engine, genesis } = config
   const isPipe = options.out === '-'
-  const isVerified = isPipe || keep !== undefined
-  if (isVerified && genesis === undefined) throw wrong('--keep and --out - verify the backup, and need --config')
+  const needsProof = isPipe || keep !== undefined
+  const isVerified = needsProof || (genesis !== undefined && !options.incomplete)
+  if (needsProof && genesis === undefined) throw wrong('--keep and --out - verify the backup, and need --config')
   if (isPipe && (keep !== undefined || json)) throw wrong('--out - goes with neither --keep nor --json')
   if (isPipe && process.stdout.isTTY) throw wrong('--out - writes a tar file, and needs a pipe')
   const maxAgeMs = options.maxAge === undefined ? undefined : parseDuration('--max-age', options.maxAge)
@@ -52,7 +53,7 @@ export async function backup(data: string | undefined, options: BackupOptions): 
   // A process that is suspended while it reads would keep the node from its checkpoints.
   process.on('SIGTSTP', () => undefined)
   await leaveNote(dataFolder, maxAgeMs, null)
-  const take = (out: string) => copy(dataFolder, out, isVerified ? genesis : undefined, options)
+  const take = (out: string) => copy(dataFolder, out, isVerified ? genesis : undefined, { ...options, needsProof })
   const { taken, out, deleted, kept } =
     keep === undefined
       ? {
@@ -73,7 +74,7 @@ export async function backup(data: string | undefined, options: BackupOptions): 
   say(`${place} has the data of ${node ?? dataFolder} at height ${height} (${time}): ${Object.keys(files).join(', ')}`)
   if (options.incomplete) say(`The node may have had later blocks, with acknowledged transactions. They are not in it.`)
   say(`Not in it: private keys, the configuration${engine ? ", the engine's own data" : ''} and the search index.`)
-  say(isVerified ? 'It is verified.' : `Next: baton verify ${shellWord(out)} --genesis ${shellWord(genesisFile)}`)
+  say(needsProof ? 'It is verified.' : `Next: baton verify ${shellWord(out)} --genesis ${shellWord(genesisFile)}`)
   for (const path of deleted ?? []) say(`Deleted: ${path}`)
   for (const { path, why } of kept ?? []) say(`Kept: ${path}, because ${why}. Move it elsewhere to free its place.`)
 }
@@ -88,7 +89,12 @@ function wrong(message: string): BatonError {
 }
 
 /** @param genesis with it, only a copy that verifies is kept */
-async function copy(dataFolder: string, out: string, genesis: Genesis | undefined, options: BackupOptions) {
+async function copy(
+  dataFolder: string,
+  out: string,
+  genesis: Genesis | undefined,
+  options: BackupOptions & { needsProof: boolean },
+) {
   using progress = stageProgress(options)
   const megabytes = (bytes: number) => Math.ceil(bytes / 1e6)
   const show = (done: number, all: number) => progress.show('MB', megabytes(done), megabytes(all))
@@ -97,7 +103,7 @@ async function copy(dataFolder: string, out: string, genesis: Genesis | undefine
     limitHeapGrowth()
     const checking = (stage: string, done: number, all: number) => progress.show(`verifying: ${stage}`, done, all)
     const { stateProof } = await verifyFolder(folder, { genesis, progress: checking })
-    if (stateProof.kind !== 'none') return
+    if (stateProof.kind !== 'none' || !options.needsProof) return
     throw new BatonError(
       'PROOF_INVALID',
       `nothing proves the state of the copy, so it is not kept: ${stateProof.why}`,

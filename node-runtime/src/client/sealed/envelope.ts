@@ -4,6 +4,7 @@ import { fromBase64Url, fromUtf8, toBase64Url, toUtf8, utf8Length } from '@baton
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { SEALED_TYPE } from '@baton/shared/core/ledger/built-in/sealed'
 import { flattenedDecrypt, GeneralEncrypt } from 'jose'
 import * as z from 'zod'
 import { jsonIn } from '../../platform/text/json-in.ts'
@@ -11,7 +12,6 @@ import { readerNames } from '../action-fields.ts'
 import type { ReadingKey } from './reading-key.ts'
 import { SealError } from './seal-error.ts'
 
-const TYPE = 'baton-sealed/1'
 const ALGORITHMS = { alg: 'ECDH-ES+A256KW', enc: 'A256GCM' } as const
 /** 32 bytes in base64url. */
 const SALT_PATTERN = /^[\w-]{43}$/
@@ -59,7 +59,7 @@ const jweSchema = z.strictObject({
     .max(LIMITS.sealedReaders),
 })
 const headerSchema = z.strictObject({
-  typ: z.literal(TYPE),
+  typ: z.literal(SEALED_TYPE),
   alg: z.literal(ALGORITHMS.alg),
   enc: z.literal(ALGORITHMS.enc),
   digest: z.string().regex(HASH_PATTERN),
@@ -84,7 +84,7 @@ export function freshSalt(): string {
 export async function seal(place: Place, content: Content, recipients: readonly Recipient[]): Promise<string> {
   const readers = recipients.map(({ reader }) => reader)
   const jwe = new GeneralEncrypt(toUtf8(plaintextOf(content)))
-    .setProtectedHeader({ typ: TYPE, ...ALGORITHMS, digest: digestOf(place, content), readers })
+    .setProtectedHeader({ typ: SEALED_TYPE, ...ALGORITHMS, digest: digestOf(place, content), readers })
     .setAdditionalAuthenticatedData(boundTo(place))
   for (const { readingKey: x } of recipients) {
     jwe.addRecipient({ kty: 'OKP', crv: 'X25519', x }).setUnprotectedHeader({ kid: x })

@@ -171,6 +171,13 @@ function alertShownBy(event: NodeEvent, then: NodeState, repairsItself: () => bo
         asNow: () => (repairsItself() ? { cause: 'repairs-itself' } : {}),
         lasts: ({ results }) => results.differing !== null,
       }
+    case 'state-damaged':
+      return {
+        code: 'state-damaged',
+        why: `${event.why}. Check the disk. Unless the node repairs itself within minutes: stop it, and run baton rebuild`,
+        asNow: () => (repairsItself() ? { cause: 'repairs-itself' } : {}),
+        lasts: ({ results }) => results.damage !== null,
+      }
     case 'chain-given-up':
       return ofOtherChain(event, then)
     case 'differs-from-master': {

@@ -231,6 +231,8 @@ export function describe(event: NodeEvent): Line {
         `this node differs from the network at height ${height}: ${why}`,
       )
     }
+    case 'state-damaged':
+      return line('error', 'state-damaged', {}, event.why)
     case 'chain-given-up': {
       const { height, why } = event
       const sentence = `the blocks of this node from height ${height} on are not those of the network: ${why}`

@@ -14,6 +14,8 @@ export const DOUBT_KINDS = [
   'currency',
   'columns',
   'sheets',
+  'cut',
+  'receivers',
 ] as const
 export type DoubtKind = (typeof DOUBT_KINDS)[number]
 
@@ -21,8 +23,6 @@ export interface Doubt {
   readonly kind: DoubtKind
   /** The cause, and what ends it. */
   readonly why: string
-  /** It stops only payments. For a record, it is a warning. */
-  readonly isMild?: boolean
 }
 
 /** The line has no action, and stops input that cannot be checked beforehand. */

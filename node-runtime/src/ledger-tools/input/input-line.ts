@@ -15,6 +15,8 @@ export interface InputLine {
   readonly wrong?: string
   /** While it is wrong, no later line is submitted: the later ones follow from it. */
   readonly isNeeded?: boolean
+  /** The input ends in it, without a line end. */
+  readonly isCut?: boolean
   /** It is wrong only because of this doubt. A file with such a line is refused as a whole (CLI14). */
   readonly doubt?: DoubtKind
 }

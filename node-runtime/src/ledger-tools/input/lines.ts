@@ -7,6 +7,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { Decoder } from '../../platform/text/decoder.ts'
+import { jsonIn } from '../../platform/text/json-in.ts'
 import { doubted } from './doubt.ts'
 import { KIND_BYTES, kindOf } from './file-kind.ts'
 import { type InputLine, lineEnds } from './input-line.ts'
@@ -96,7 +97,7 @@ async function* readText(
   }
   const splitter = /^\s*\[\s*[{\]]/.test(text.start) ? new ListSplitter() : new LineSplitter()
   for await (const more of joined(text.start, text.rest ?? [])) yield splitter.write(more).map(checked)
-  yield splitter.end().map(checked)
+  yield splitter.end().map((line) => checked({ ...line, isCut: jsonIn(line.text) === null }))
 }
 
 const JSON_START = /^\s*(?:\{|\[\s*[{\]])/

@@ -1,4 +1,5 @@
 /** What `--preview` finds in a file. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type AnyAction, isToSeal } from '../../client/action.ts'
@@ -10,7 +11,9 @@ import { Survey } from '../input/table/survey.ts'
 import { decimalsFrom } from './input.ts'
 import { actionsIn } from './line-digest.ts'
 import { Listed } from './listed.ts'
+import { PaymentChecks } from './payment-checks.ts'
 import { type LineContent, readLine } from './prepare-line.ts'
+import type { ReadingOptions } from './reading-options.ts'
 
 const SHOWN = 3
 const LISTED_MAX = 20
@@ -36,15 +39,31 @@ export interface Findings {
   doubts: number
   /** How many records are written with a sealed value, and how many in all. */
   readonly records: { sealed: number; all: number }
-  /** In minor units, by kind of action and asset. */
-  readonly sums: Map<string, { readonly kind: string; readonly asset: string | null; count: number; amount: bigint }>
+  readonly sums: PaymentChecks['sums']
   /** Of the assets that a node was asked for. */
   readonly decimals: Map<string, number | null>
 }
 
-/** @param client is asked for the decimals of assets */
-export async function examine(file: string, input: InputOptions, client: BatonClient | null): Promise<Findings> {
+/** @param client is asked for the decimals of assets, and whether it knows the receivers */
+export async function examine(
+  file: string,
+  given: InputOptions,
+  options: ReadingOptions,
+  client: BatonClient | null,
+): Promise<Findings> {
   const survey = new Survey()
+  const decimals = new Map<string, number | null>()
+  const input: InputOptions = {
+    ...given,
+    ...(client !== null && { decimalsOf: ifAnswered(decimalsFrom(client), decimals) }),
+    survey,
+    onLeftOut: (line, what) => found.leftOut.add({ line, what }),
+    onSheet(name) {
+      survey.sheet = name
+    },
+  }
+  const answers = await client?.health().catch(() => null)
+  const checks = new PaymentChecks(options, input, answers ? client : null)
   const found: Findings = {
     survey,
     lines: 0,
@@ -54,27 +73,15 @@ export async function examine(file: string, input: InputOptions, client: BatonCl
     leftOut: new Listed(LISTED_MAX),
     doubts: 0,
     records: { sealed: 0, all: 0 },
-    sums: new Map(),
-    decimals: new Map(),
+    sums: checks.sums,
+    decimals,
   }
   const repeats = new Repeats(survey)
-  const onLeftOut = (line: number, what: string) => found.leftOut.add({ line, what })
-  const onSheet = (name: string) => {
-    survey.sheet = name
-  }
-  const asking: Pick<InputOptions, 'decimalsOf'> =
-    client === null ? {} : { decimalsOf: ifAnswered(decimalsFrom(client), found.decimals) }
-  for await (const line of readLines(file, {
-    ...input,
-    ...asking,
-    survey,
-    onLeftOut,
-    onWarning: () => undefined,
-    onSheet,
-  })) {
+  for await (const line of readLines(file, input)) {
     found.lines += 1
     if (line.doubt !== undefined) found.doubts += 1
     const content = readLine(line)
+    checks.take(line, content)
     if (!content.ok) {
       found.wrong.add({ line, why: content.why })
       continue
@@ -87,10 +94,21 @@ export async function examine(file: string, input: InputOptions, client: BatonCl
       found.records.all += puts.length
       found.records.sealed += puts.filter(isToSeal).length
       repeats.add(action, line.number)
-      addUp(found, action, line.number)
+      if (
+        survey.header !== null &&
+        'amount' in action &&
+        'asset' in action &&
+        action.asset &&
+        !decimals.has(action.asset)
+      )
+        survey.note('no node was asked for the decimals of the asset, or none answered: --url names one', line.number)
     }
   }
-  for (const { asset } of found.sums.values()) if (asset !== null) await asking.decimalsOf?.(asset)
+  for (const { asset } of found.sums.values()) if (asset !== null) await input.decimalsOf?.(asset)
+  for (const line of await checks.refusedAtEnd()) {
+    found.doubts += 1
+    found.wrong.add({ line, why: line.wrong! })
+  }
   return found
 }
 
@@ -109,19 +127,6 @@ function ifAnswered(ask: Ask, answers: Map<string, number | null>): Ask {
 }
 
 type Ask = NonNullable<InputOptions['decimalsOf']>
-
-function addUp({ sums, decimals, survey }: Findings, action: AnyAction, line: number): void {
-  if (!('amount' in action)) return
-  const { kind } = action
-  const asset = 'asset' in action ? (action.asset ?? null) : null
-  if (survey.header !== null && asset !== null && !decimals.has(asset)) {
-    survey.note('no node was asked for the decimals of the asset, or none answered: --url names one', line)
-  }
-  const sum = sums.get(`${kind} ${asset}`) ?? { kind, asset, count: 0, amount: 0n }
-  sum.count += 1
-  sum.amount += BigInt(action.amount)
-  if (sums.size < LIMITS.tableAssets) sums.set(`${kind} ${asset}`, sum)
-}
 
 /** Notes records that are written twice, and references that are used twice. */
 class Repeats {

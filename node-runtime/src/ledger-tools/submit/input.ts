@@ -1,6 +1,7 @@
 /** How `submit` reads its file, and the check of the whole file before anything is sent (CLI14). */
 
 import { hash } from 'node:crypto'
+import { Readable } from 'node:stream'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { assetName, readerNames } from '../../client/action-fields.ts'
@@ -9,9 +10,10 @@ import { nullFor } from '../../client/proof-source.ts'
 import { printAside } from '../../platform/program/command-io.ts'
 import { ListingError } from '../../platform/program/listing-error.ts'
 import { checked } from '../../platform/text/check-input.ts'
-import { nameOf } from '../input/input-line.ts'
+import { type InputLine, nameOf } from '../input/input-line.ts'
 import { type InputOptions, isStream, readLines } from '../input/lines.ts'
 import { type Mapping, readMapping, recordMapping } from '../input/table/mapping.ts'
+import { PaymentChecks } from './payment-checks.ts'
 import { type Plan, planOf } from './plan.ts'
 import type { ReadingOptions } from './reading-options.ts'
 
@@ -19,7 +21,7 @@ const LEFT_OUT_TOLD = 20
 
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
 export function inputOf(options: ReadingOptions): InputOptions {
-  const { encoding, accept, headerLine, sheet, skip, trim, json } = options
+  const { encoding, headerLine, sheet, skip, trim, json } = options
   let leftOut = 0
   const onLeftOut = (line: number, what: string): void => {
     leftOut += 1
@@ -27,27 +29,14 @@ export function inputOf(options: ReadingOptions): InputOptions {
     else if (leftOut <= LEFT_OUT_TOLD) printAside(`line ${line} is left out: ${what}`)
     else if (leftOut === LEFT_OUT_TOLD + 1) process.stderr.write('more lines are left out; use --json to see all\n')
   }
-  const onWarning = (line: number, warning: string): void => {
-    if (json) process.stderr.write(`${JSON.stringify({ line, warning })}\n`)
-    else printAside(`warning: line ${line}: ${warning}`)
-  }
   const skips: InputOptions['skips'] =
     skip &&
     (({ line, isHidden }) => skip.some((each) => (each === 'hidden' ? isHidden : line >= each.from && line <= each.to)))
   const named = options.sealFor?.flatMap((names) => names.split(',').map((name) => name.trim()))
   const sealFor = named && checked(readerNames, named, '--seal-for')
-  return {
-    encoding,
-    accept,
-    headerLine,
-    sheet,
-    skips,
-    trim,
-    sealFor,
-    onLeftOut,
-    onWarning,
-    mapping: mappingOf(options),
-  }
+  // A total that fits shows that nothing is cut off.
+  const accept = [...(options.accept ?? []), ...(options.total === undefined ? [] : (['cut'] as const))]
+  return { encoding, accept, headerLine, sheet, skips, trim, sealFor, onLeftOut, mapping: mappingOf(options) }
 }
 
 /** A digest of what decides the action of a row, beside its cells. Null for JSON. */
@@ -56,37 +45,50 @@ export function readingOf({ mapping, encoding, trim }: InputOptions): string | n
 }
 
 export interface CheckedInput {
-  /** Null for input that can be read only once. */
+  /** Null for a pipe whose lines are sent as they come. */
   readonly plan: Plan | null
+  readonly checks: PaymentChecks
   /** The sheet that is read, if the file is a workbook. */
   readonly sheet: string | null
-  /** With which the file is read for submission. */
-  readonly input: InputOptions
+  readonly isPipe: boolean
+  /** Reads the input before `lines` does. Of a pipe, it keeps all lines in memory for that. */
+  ahead(): AsyncIterable<InputLine>
+  /** @param signal ends the wait for a silent pipe */
+  lines(signal: AbortSignal): AsyncIterable<InputLine>
 }
 
 /**
- * Reads the whole file once, and refuses it if a line is in doubt. Input that can be read only once ends at its first such line instead.
+ * Reads the whole file once, and refuses it if a line is in doubt. A pipe ends at its first such line instead, unless an option needs all of it.
  * @throws BatonError BAD_REQUEST, and like `readLines` and `client.query`
  */
 export async function checkFile(
   file: string,
-  options: InputOptions,
+  { given, options }: { readonly given: InputOptions; readonly options: ReadingOptions },
   client: BatonClient,
   signer: PublicKey | null,
 ): Promise<CheckedInput> {
-  const input = { ...options, decimalsOf: decimalsFrom(client) }
-  if (await isStream(file)) return { plan: null, sheet: null, input }
   let sheet: string | null = null
   const onSheet = (name: string) => {
     sheet = name
   }
-  const plan = await planOf(readLines(file, { ...input, onSheet }), signer)
-  if (plan.doubted.count === 0)
-    return { plan, sheet, input: { ...input, onLeftOut: () => undefined, onWarning: () => undefined } }
+  let input: InputOptions = { ...given, decimalsOf: decimalsFrom(client), onSheet }
+  let kept: readonly InputLine[] | null = null
+  const checks = new PaymentChecks(options, input, client)
+  const isPipe = await isStream(file)
+  async function* ahead() {
+    if (isPipe) kept ??= await Readable.from(readLines(file, input)).toArray()
+    yield* kept ?? readLines(file, input)
+  }
+  async function* lines(signal: AbortSignal) {
+    yield* kept ?? readLines(file, { ...input, signal })
+  }
+  const needsAll = options.references === false || (options.count ?? options.total) !== undefined
+  const plan = isPipe && !needsAll ? null : await planOf(ahead(), signer, checks)
+  if (plan !== null) input = { ...input, onLeftOut: () => undefined }
+  if (!plan?.doubted.count) return { plan, checks, sheet, isPipe, ahead, lines }
   const told = plan.doubted.asText((line) => `${nameOf(line)}: ${line.wrong}`)
-  throw new ListingError('BAD_REQUEST', [`${file} may be misread, so nothing was sent:`, ...told], {
-    remedy:
-      'correct the file or the mapping; --preview shows what would be signed, and --accept signs it as it is written',
+  throw new ListingError('BAD_REQUEST', [`${file} is in doubt, so nothing was sent:`, ...told], {
+    remedy: 'correct the file or the mapping; --preview shows what would be signed',
   })
 }
 

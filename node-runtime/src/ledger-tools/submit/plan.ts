@@ -1,11 +1,13 @@
 /** What a file asks for, read before anything is sent. */
+
 import type { PublicKey } from '@baton/shared/base/ids'
-import { sealsIn } from '../../client/action.ts'
+import { isToSeal, sealsIn } from '../../client/action.ts'
 import type { InputLine } from '../input/input-line.ts'
 import { shortDigest } from '../input/table/key-doubts.ts'
 import { Counts } from './counts.ts'
 import { actionsIn, digestOf, isPayment, plainReferences, withoutReferences } from './line-digest.ts'
 import { Listed } from './listed.ts'
+import type { PaymentChecks } from './payment-checks.ts'
 import { readLine } from './prepare-line.ts'
 
 /** A payment with a reference. Numbers take less memory than texts. */
@@ -35,11 +37,17 @@ export interface Plan {
   readonly sequences: ReadonlyMap<string, number>
   /** For whom lines are sealed. */
   readonly readers: ReadonlySet<string>
+  /** The keys of the first and the last record that is not sealed. */
+  readonly plain: readonly string[]
   /** The first line that needs a key. */
   readonly unsigned: InputLine | null
 }
 
-export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey | null): Promise<Plan> {
+export async function planOf(
+  input: AsyncIterable<InputLine>,
+  signer: PublicKey | null,
+  checks: PaymentChecks,
+): Promise<Plan> {
   const [lines, payments, referenced] = [new Counts(), new Counts(), new Counts()]
   const sequences = new Map<string, number>()
   const spellings: Spelling[] = []
@@ -48,10 +56,12 @@ export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey 
   let unsigned: InputLine | null = null
   const doubted = new Listed<InputLine>(DOUBTS_TOLD)
   let total = 0
+  let plain: readonly string[] = []
   for await (const line of input) {
     total += 1
     if (line.doubt !== undefined) doubted.add(line)
     const content = readLine(line)
+    checks.take(line, content)
     if (!content.ok) continue
     const digest = digestOf(content.value, signer)
     lines.add(digest)
@@ -59,6 +69,7 @@ export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey 
     const [first] = actions
     if (first !== undefined) unsigned ??= line
     for (const reader of sealsIn(actions).flatMap((one) => one.readers)) readers.add(reader)
+    for (const one of actions) if (one.kind === 'put' && !isToSeal(one)) plain = [plain[0] ?? one.key, one.key]
     if (!actions.some(isPayment)) continue
     const references = plainReferences(actions)
     if (references.length === 0) payments.add(digest)
@@ -70,5 +81,6 @@ export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey 
     }
     if (first?.kind === 'transfer') sequences.set(digest, Math.max(first.sequence, sequences.get(digest) ?? 0))
   }
-  return { total, doubted, lines, payments, referenced, spellings, duplicates, sequences, readers, unsigned }
+  for (const line of await checks.refusedAtEnd()) doubted.add(line)
+  return { total, doubted, plain, lines, payments, referenced, spellings, duplicates, sequences, readers, unsigned }
 }

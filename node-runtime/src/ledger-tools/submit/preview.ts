@@ -32,9 +32,9 @@ export async function preview(
   options: ReadingOptions & { readonly url?: readonly string[] },
 ): Promise<void> {
   const input = inputOf(options)
-  const asks = options.url !== undefined && (input.mapping === null || input.mapping?.amount?.asset !== undefined)
+  const asks = options.url !== undefined && input.mapping?.pays !== false
   const client = asks ? new BatonClient({ ...apiCredentials(), urls: nodeUrls(options.url), retryForMs: ASK_MS }) : null
-  const findings = await examine(file, input, client).finally(() => client?.close())
+  const findings = await examine(file, input, options, client).finally(() => client?.close())
   if (options.json) printJson(asJson(file, findings))
   else print(asText(file, findings, input.mapping?.amount?.decimals))
   if (findings.wrong.count > 0) process.exitCode = EXIT_STATUS.client

@@ -53,6 +53,8 @@ const entrySchema = z.union([
   z.object({ dropped: z.string(), lines: digests.optional() }),
   /** The payments from here on come from a table that is read with this mapping and these options. */
   z.object({ reading: z.string() }),
+  /** A run has sealed all records, so later ones must too. */
+  z.object({ sealed: z.literal(true) }),
   /** Whether the last run has ended with every line executed. */
   z.object({ complete: z.boolean() }),
 ])

@@ -28,6 +28,7 @@ export class Progress implements Journal {
   readonly run: string
   /** The digests of the lines that were executed. */
   readonly executed = new Counts()
+  isSealed = false
   readonly #open = new Map<string, Sent>()
   readonly #paying: string[] = []
   #isComplete = false
@@ -58,10 +59,6 @@ export class Progress implements Journal {
   /** Transactions whose outcome is unknown. */
   get open(): readonly Sent[] {
     return [...this.#open.values()]
-  }
-
-  get isComplete(): boolean {
-    return this.#isComplete
   }
 
   /** How the table was read for the last payment. Null: unknown. */
@@ -136,6 +133,10 @@ export class Progress implements Journal {
     if (reading !== this.#reading) this.#append({ reading })
   }
 
+  seals(): void {
+    if (!this.isSealed) this.#append({ sealed: true })
+  }
+
   ended(complete: boolean): void {
     if (complete !== this.#isComplete) this.#append({ complete })
   }
@@ -172,6 +173,7 @@ export class Progress implements Journal {
       this.#open.delete(entry.dropped)
       for (const digest of entry.lines ?? []) this.executed.take(digest)
     } else if ('reading' in entry) this.#reading = entry.reading
+    else if ('sealed' in entry) this.isSealed = true
   }
 }
 

@@ -15,6 +15,11 @@ export interface ReadingOptions extends OutputOptions {
   readonly trim?: boolean
   readonly sealFor?: readonly string[]
   readonly accept?: readonly DoubtKind[]
+  /** False: payments need none. */
+  readonly references?: boolean
+  /** Control totals. */
+  readonly count?: number
+  readonly total?: string
 }
 
 type Skipped = 'hidden' | { readonly from: number; readonly to: number }

@@ -58,24 +58,13 @@ function hasPayments({ payments, referenced }: Plan): boolean {
   return payments.total + referenced.total > 0
 }
 
-/**
- * In a script, `--restart` alone repeats a file that was executed completely and has not changed. After a refusal, an interruption or an edit, it is more likely meant
- * to get the rest paid.
- * @returns whether the user has confirmed that payments are repeated
- */
+/** @returns whether the user has confirmed that payments are repeated */
 export async function confirmRestart({ plan, terminal, canExecute }: Checking, progress: Progress): Promise<boolean> {
-  const { executed, isComplete } = progress
   const taken = progress.taken()
   let again = 0
   for (const digest of plan.payments.digests())
     if (taken.of(digest) > 0 && canExecute(digest)) again += plan.payments.of(digest)
-  if (isComplete && executed.total === plan.lines.total && executed.missingIn(plan.lines) === 0) {
-    const what = `--restart repeats ${inWords(again)} of a list that was paid in full`
-    if (again > 0) await terminal.doubt(what, 'leave out --restart, unless all of them are due again')
-    return true
-  }
-  const isOtherFile = isComplete && 2 * again < Math.min(executed.total, plan.payments.total)
-  if (again === 0 || isOtherFile) return false
+  if (again === 0) return false
   await terminal.confirm(
     `--restart would repeat ${inWords(again)} that ${progress.file} shows as sent`,
     'leave out --restart: the command then submits only the lines that were not executed. To pay all of them again, add --yes',
@@ -83,35 +72,32 @@ export async function confirmRestart({ plan, terminal, canExecute }: Checking, p
   return true
 }
 
-/** A finished list whose lines have been replaced, and not only added to, is probably a new one. Its equal payments may then be due again. */
-export async function confirmSkipping(
+/**
+ * Lines that were sent have left the file. Without references, nothing tells a new list from a corrected one: equal payments may be due again, and
+ * a changed one may have been made. With references, only another mapping can make new payments of the same rows.
+ */
+export async function confirmChanged(
   { plan, terminal, canExecute }: Checking,
-  { executed, isComplete, file }: Progress,
-): Promise<void> {
-  if (!isComplete || executed.missingIn(plan.lines) === 0) return
-  let skipped = 0
-  for (const digest of plan.payments.digests())
-    if (canExecute(digest)) skipped += Math.min(executed.of(digest), plan.payments.of(digest))
-  if (skipped === 0) return
-  await terminal.doubt(
-    `this looks like a new list under an old name, and skips ${inWords(skipped)} that ${file} shows as paid`,
-    'if the skipped payments are due again, submit them in a file with a new name',
-  )
-}
-
-/** Another mapping makes other actions of the same rows, so the progress file does not know the rows that were paid. */
-export async function confirmReading(
-  { plan, terminal }: Pick<Checking, 'plan' | 'terminal'>,
   progress: Progress,
   reading: string | null,
 ): Promise<void> {
-  if (reading === null || (progress.reading ?? reading) === reading || progress.paying.length === 0) return
   const sent = progress.taken()
-  const again = Math.min(sent.missingIn(plan.lines), plan.lines.missingIn(sent))
-  if (again === 0 || !hasPayments(plan)) return
+  const gone = progress.paying.length === 0 ? 0 : sent.missingIn(plan.lines)
+  if (gone === 0) return
+  const again = Math.min(gone, plan.lines.missingIn(sent))
+  if (reading !== null && (progress.reading ?? reading) !== reading && again > 0 && hasPayments(plan)) {
+    return terminal.confirm(
+      `this may repeat ${inWords(again)}: the mapping, --encoding or --trim has changed, and the rows no longer give the payments that ${progress.file} shows as sent`,
+      'read the file as before, or submit only the rows that were not paid, in a new file. If they are new payments, add --yes',
+    )
+  }
+  const bare = [...plan.payments.digests()].filter(canExecute)
+  const skipped = bare.reduce((sum, digest) => sum + Math.min(sent.of(digest), plan.payments.of(digest)), 0)
+  const due = bare.reduce((sum, digest) => sum + plan.payments.of(digest), -skipped)
+  if (bare.length === 0) return
   await terminal.confirm(
-    `this may repeat ${inWords(again)}: the mapping, --encoding or --trim has changed, and the rows no longer give the payments that ${progress.file} shows as sent`,
-    'read the file as before, or submit only the rows that were not paid, in a new file. If they are new payments, add --yes',
+    `lines that ${progress.file} shows as sent have changed or are gone, so this may be a new list or a corrected one. It would skip ${inWords(skipped)} as made before, and make ${formatCount(due)} on top of the earlier ones`,
+    'submit a new list under a new name, and for a correction only the difference. If these numbers are what you mean, add --yes',
   )
 }
 
@@ -130,9 +116,9 @@ export async function claimPayments(claiming: Claiming): Promise<PaidFiles | nul
   const folder = stateFolder()
   const why = whyUnwritable(folder)
   if (why !== null) {
-    terminal.tell(
-      `A copy of this file will not be recognized, because ${folder} cannot be written: ${why}. Set XDG_STATE_HOME.`,
-    )
+    const what = `a copy of this file would not be recognized, because ${folder} cannot be written: ${why}`
+    if (plan.payments.total > 0)
+      await terminal.confirm(what, 'set XDG_STATE_HOME, or give the payments references. To pay anyway, add --yes')
     return null
   }
   const paid = new PaidFiles(folder, submission, paymentsOf(claiming), spellingsOf(claiming))

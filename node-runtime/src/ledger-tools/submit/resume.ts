@@ -1,4 +1,5 @@
 /** Everything between two runs: takes the progress file, settles what the last run has left open, and checks for repeated payments. */
+
 import { resolve } from 'node:path'
 import type { Receipt } from '@baton/shared/core/chain/types'
 import type { BatonClient } from '../../client/baton-client.ts'
@@ -12,15 +13,8 @@ import type { Plan } from './plan.ts'
 import { readLine } from './prepare-line.ts'
 import { type Journal, NO_JOURNAL, type Progress } from './progress.ts'
 import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-file.ts'
-import {
-  claimPayments,
-  confirmReading,
-  confirmRestart,
-  confirmSkipping,
-  executableIn,
-  outdated,
-  signersOf,
-} from './repeats.ts'
+import { claimPayments, confirmChanged, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
+import { notSealed } from './sealing.ts'
 import { type Archived, confirmPayingAgain, settle } from './settle.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
@@ -40,7 +34,10 @@ export interface Resuming {
   readonly options: ResumeOptions
   readonly client: BatonClient
   readonly pair: SigningKey | null
-  /** Null: the input can be read only once. */
+  readonly isPipe: boolean
+  /** With `--seal-for`. */
+  readonly isSealed: boolean
+  /** Null: the lines are sent as they come. */
   readonly plan: Plan | null
   /** Reads the input from its beginning, and leaves it to be read again. */
   readonly lines: () => AsyncIterable<InputLine>
@@ -62,7 +59,12 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
   const { options, client, pair, plan, terminal } = resuming
   const { network, genesis } = await client.chainFacts()
   const submitter: Submitter = { network, genesis, signer: pair?.publicKey ?? null }
-  const path = options.resume ?? (plan === null ? null : ownProgress(listName(resuming), submitter))
+  const path = options.resume ?? (resuming.isPipe ? null : ownProgress(listName(resuming), submitter))
+  if (path === null && plan !== null && plan.payments.total > 0)
+    await terminal.confirm(
+      'a pipe has no progress file, so nothing would notice if its payments without a reference were made again',
+      'name one with --resume, or give the payments references. To pay anyway, add --yes',
+    )
   if (path === null)
     return { journal: NO_JOURNAL, doneBefore: new Counts(), settled: new Map(), close: async () => undefined }
   const locked = new ProgressFile(path, submitter)
@@ -83,7 +85,6 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
       pair === null
         ? new Map()
         : await settle({ client, pair, progress, planned: plan?.lines ?? null, terminal, archived: resuming.archived })
-    if (plan !== null) tellRemoved(progress.executed.missingIn(plan.lines), terminal)
     if (plan !== null) tellDuplicates(plan.duplicates, terminal)
     return { journal: journalOf(begun, resuming), doneBefore, settled, close }
   } catch (error) {
@@ -109,8 +110,9 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
   const progress = await withoutGivenUp(await open(resuming, locked), resuming)
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
-  await confirmReading({ plan, terminal }, progress, resuming.reading ?? null)
-  await confirmSkipping({ plan, terminal, canExecute }, progress)
+  if (progress.isSealed && plan.plain.length > 0)
+    throw notSealed(`${progress.file} shows that the records of ${file} were sealed`)
+  await confirmChanged({ plan, terminal, canExecute }, progress, resuming.reading ?? null)
   const signers = await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }
   return { progress, paid: await claimPayments({ plan, terminal, canExecute, submission, progress, signers }) }
@@ -173,14 +175,6 @@ async function barePaymentsAmong(signed: ReadonlySet<string>, { plan, lines }: R
   return found
 }
 
-function tellRemoved(count: number, terminal: Terminal): void {
-  if (count === 0) return
-  const lines = count === 1 ? '1 line that was executed is' : `${formatCount(count)} lines that were executed are`
-  terminal.tell(
-    `${lines} no longer in the file. That undoes nothing. A changed line counts as a new one, and an unchanged line as done: a new list needs a new name.`,
-  )
-}
-
 function tellDuplicates([first, ...more]: readonly number[], terminal: Terminal): void {
   if (first === undefined) return
   const lines =
@@ -188,10 +182,11 @@ function tellDuplicates([first, ...more]: readonly number[], terminal: Terminal)
   terminal.tell(`${lines} the payment and the reference of an earlier line. A reference is paid only once.`)
 }
 
-function journalOf({ progress, paid }: Begun, { reading }: Resuming): Journal {
+function journalOf({ progress, paid }: Begun, { reading, isSealed }: Resuming): Journal {
   return {
     async sending(sent) {
       if (sent.pays && reading) progress.reads(reading)
+      if (isSealed) progress.seals()
       await progress.sending(sent)
       if (!sent.pays || paid === null || paid.sending(sent.sent)) return
       progress.dropped(sent.sent)

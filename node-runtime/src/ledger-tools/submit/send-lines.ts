@@ -8,6 +8,7 @@ import { withPauses } from '../input/with-pauses.ts'
 import { type LineGroup, LineGroups } from './group-lines.ts'
 import { decimalsFrom } from './input.ts'
 import { digestOf, type ReadyLine } from './line-digest.ts'
+import type { PaymentChecks } from './payment-checks.ts'
 import type { Plan } from './plan.ts'
 import { ordersOf, readLine } from './prepare-line.ts'
 import type { Report } from './report.ts'
@@ -29,6 +30,7 @@ interface Run {
   readonly sealing: Sealing
   /** Null: the input is a stream. */
   readonly plan: Plan | null
+  readonly checks: PaymentChecks
   readonly resumed: Resumed
   readonly report: Report
   readonly stopped: AbortSignal
@@ -85,7 +87,7 @@ export async function sendLines(read: (signal: AbortSignal) => AsyncIterable<Inp
 
 /** Reports the other lines. Yields null when a stream pauses, and an error when a wrong line ends the input. */
 async function* dueLines(input: AsyncIterable<InputLine>, run: Run): AsyncGenerator<ReadyLine | BatonError | null> {
-  const { file, pair, plan, resumed, report, stopped } = run
+  const { file, pair, plan, checks, resumed, report, stopped } = run
   const unread = plan?.lines.copy()
   for await (const line of plan === null ? withPauses(input, PAUSE_MS) : input) {
     if (stopped.aborted) return
@@ -94,6 +96,12 @@ async function* dueLines(input: AsyncIterable<InputLine>, run: Run): AsyncGenera
       continue
     }
     const content = readLine(line)
+    if (plan === null) {
+      checks.take(line, content)
+      const [refused] = await checks.refused()
+      if (refused !== undefined) report.failed(line, new BatonError('BAD_REQUEST', refused.wrong!))
+      if (refused !== undefined) return yield endedBy(line, true)
+    }
     if (!content.ok) {
       report.failed(line, new BatonError(content.code, content.why))
       if (line.isNeeded) return yield endedBy(line, plan === null)

@@ -9,8 +9,6 @@ export interface Terminal {
   tell(text: string): void
   /** Returns when a person or `--yes` accepts it. @throws BatonError BAD_REQUEST */
   confirm(what: string, remedy: string): Promise<void>
-  /** For what a script may mean: asks only on a terminal, and otherwise warns. */
-  doubt(what: string, remedy: string): Promise<void>
 }
 
 export function terminalOf({ yes, json }: { readonly yes?: boolean; readonly json?: boolean }): Terminal {
@@ -18,10 +16,6 @@ export function terminalOf({ yes, json }: { readonly yes?: boolean; readonly jso
     void process.stderr.write(json ? `${JSON.stringify({ note: text })}\n` : `${CLEAR}${inertLines(text)}\n`)
   return {
     tell,
-    async doubt(what, remedy) {
-      if (yes === true || process.stdin.isTTY) await this.confirm(what, remedy)
-      else tell(`warning: ${oneLine(what)}\n  do:  ${remedy}`)
-    },
     async confirm(what, remedy) {
       if (yes === true) return tell(`confirmed by --yes: ${what}`)
       if (!process.stdin.isTTY) throw new BatonError('BAD_REQUEST', what, { remedy })

@@ -52,8 +52,6 @@ export interface VerifiedFolder extends CheckedState, Pick<CheckedBlocks, 'block
   /** Of the members, up to the last block. */
   readonly changes: number
   readonly stateProof: StateProof
-  /** The backup looks like one of a version before 0.4.0, which has kept no header that certifies its state. */
-  readonly isEarlierBackup: boolean
   /** BK4: of the tip, of the height that was asked for, and of the last round heights. */
   readonly results: readonly { readonly height: number; readonly result: Hash }[]
   /** Null: the folder is no backup. */
@@ -76,10 +74,7 @@ export async function verifyFolder(folder: string, asked: Asked): Promise<Verifi
       throw damage(`${MANIFEST_FILE} names another height or node than the database has`)
     }
   }
-  const { hasHeaderTable, ...checked } = verified
-  // Whoever holds a backup can drop its header. No earlier program runs a network that has begun with version 4 of the rules.
-  const isEarlierBackup = backup !== null && !hasHeaderTable && (asked.genesis.rules ?? 1) < 4
-  return { ...checked, isEarlierBackup, backup }
+  return { ...verified, backup }
 }
 
 /** SQLite cannot read a journal without writing beside it, and a long read would keep a running node from its checkpoints. */
@@ -112,7 +107,7 @@ async function verifyDatabases(folder: string, copy: string, asked: Asked) {
     const checked = await check(stored, trust, asked)
     const progress = (done: number, all: number) => asked.progress('execution', done, all)
     const stateProof = await checkTip(stored, { ...asked, folder, trust, lacks: checked.lacks, progress })
-    return { ...checked, stateProof, hasHeaderTable: stored.nextHeader() !== undefined }
+    return { ...checked, stateProof }
   } catch (error) {
     throw asDamage(error)
   }

@@ -3,9 +3,12 @@
  * lock. So the kernel releases it with the process, even after SIGKILL. The same file names the process that holds the lock, and stays readable. The
  * database itself is not locked, so that checkers can read it.
  *
+ * Somebody may delete or replace the file while its holder runs. So a file that no holder has marked as its own proves nothing: the lock then also needs
+ * that no process has the database open. The holder stops at its next commit (`files-in-place.ts`).
+ *
  * POSIX releases such a lock as soon as *any* descriptor of the file is closed in the process, so nothing else may open it.
  */
-import { accessSync, constants, existsSync, truncateSync } from 'node:fs'
+import { accessSync, constants, existsSync, linkSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/base/errors'
@@ -37,13 +40,14 @@ export function lockFolder(folder: string): FolderLock {
   }
 }
 
-/** Writes nothing. False also when this process may not write the lock, and so cannot tell. */
+/** Writes nothing. A damaged lock may have a holder. False when this process may not write the lock, and so cannot tell. */
 export function isFolderLocked(folder: string): boolean {
-  return tryLocked(folder, () => undefined) === 'in-use'
+  return ['in-use', 'damaged'].includes(tryLocked(folder, () => undefined))
 }
 
 /** Does `work` only if no process holds the lock, and keeps others out meanwhile. It does not enter this process as the holder, so it works on a full disk. */
 export function whileLocked(folder: string, work: () => void): Attempt {
+  if (!existsSync(join(folder, LOCK_FILE)) && hasOpenDatabase(folder)) return 'in-use'
   const attempt = tryLocked(folder, work)
   if (attempt !== 'damaged') return attempt
   repair(folder)
@@ -93,14 +97,48 @@ function takeLock(database: DatabaseSync): void {
 }
 
 function lock(folder: string): FolderLock {
-  return lockFile(join(folder, LOCK_FILE), (holder) => inUse(folder, holder))
+  const file = join(folder, LOCK_FILE)
+  const mark = (database: DatabaseSync) => {
+    const own = Number(statSync(file, { bigint: true }).ino % 0x7fff_ffffn) + 1
+    if (database.prepare('PRAGMA user_version').get()?.user_version === own) return
+    if (hasOpenDatabase(folder)) throw inUse(folder, null)
+    database.exec(`PRAGMA user_version = ${own}`)
+  }
+  return lockFile(file, (holder) => inUse(folder, holder), mark)
+}
+
+/** An open database has a journal, and a shared lock on its file. The lock is tried under a second name, so that SQLite leaves the journal as it is. */
+function hasOpenDatabase(folder: string): boolean {
+  const probe = join(folder, `${LOCK_FILE}-probe`)
+  const clear = () => ['', '-wal'].map((end) => rmSync(probe + end, { force: true }))
+  const names = readdirSync(folder)
+  return names
+    .filter((name) => name.endsWith('.db') && names.includes(`${name}-wal`))
+    .some((name) => {
+      clear()
+      linkSync(join(folder, name), probe)
+      try {
+        using database = new DatabaseSync(probe, { timeout: WAIT_MS })
+        database.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA schema_version')
+        return false
+      } catch (error) {
+        return isBusy(error)
+      } finally {
+        clear()
+      }
+    })
 }
 
 /** The same lock on a file of another name. @throws what `whenHeld` returns, and errors of SQLite */
-export function lockFile(file: string, whenHeld: (holder: Holder | null) => BatonError): FolderLock {
+export function lockFile(
+  file: string,
+  whenHeld: (holder: Holder | null) => BatonError,
+  check?: (database: DatabaseSync) => void,
+): FolderLock {
   const database = new DatabaseSync(file, { timeout: WAIT_MS })
   try {
     takeLock(database)
+    check?.(database)
     writeHolder(database)
     database.exec('COMMIT')
     // Between the two, another process may win; then this one fails with SQLITE_BUSY, as it should.

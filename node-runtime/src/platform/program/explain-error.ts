@@ -183,6 +183,10 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
     why: 'two grants contradict each other, which a correct arbiter never signs',
     remedy: 'stop the cluster and compare both grants; the authority key may be stolen',
   },
+  STALE: {
+    why: 'no node that was asked can know the present state of the chain',
+    remedy: 'ask another node, or look for the cause with `baton status`. --allow-stale gives the old answer',
+  },
   NOT_HELD: {
     why: 'the outcome is not confirmed yet, so it is unknown',
     remedy: 'send the same bytes again: a transaction executes only once',

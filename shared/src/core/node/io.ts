@@ -122,6 +122,8 @@ export type NodeInput =
   | ({ readonly kind: 'policies' } & KnownPolicies)
   /** RT11: the furthest copy that the driver has found in its folders. The driver also feeds its blocks. */
   | { readonly kind: 'inFolders'; readonly end: CopyEnd | null }
+  /** HI3: a read has found damage in the stored state. */
+  | { readonly kind: 'damaged'; readonly why: string }
   /** RC5: all continuations that the driver has stored. */
   | { readonly kind: 'continued'; readonly continuations: readonly Continuation[] }
   /** `untold`: the program of this peer is too old to say which acts it has seen (`ACTS_SINCE`). */
@@ -380,6 +382,7 @@ export type NodeEvent =
       readonly fault: BlockFault
       readonly why: string
     }
+  | { readonly kind: 'state-damaged'; readonly why: string }
   /** RC5: the network has given up this node's blocks from this height on. */
   | { readonly kind: 'chain-given-up'; readonly height: Height; readonly why: string }
   /** GU4: this node and the master of its cluster have different results at this height. The next certificates show which of them is wrong. */

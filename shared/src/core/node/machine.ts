@@ -56,6 +56,7 @@ import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
 import { promiseAndShow } from './restart/registry-memory.ts'
+import { noteDamage, tendDamage } from './results/damage.ts'
 import { noteContinuations } from './results/results.ts'
 import { noteBar } from './results/verified.ts'
 import { isLeading, type NodeState } from './state.ts'
@@ -81,6 +82,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
     case 'inFolders':
       noteInFolders(step, input.end)
       if (beginsAnew(step.state)) startHeight(step)
+      return
+    case 'damaged':
+      noteDamage(step, input.why)
       return
     case 'continued':
       noteContinuations(step, input.continuations)
@@ -241,6 +245,7 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
     runElection(step, { kind: 'timer', name: name.slice('election:'.length) as never })
     if (name !== 'election:tick') return
     timeAcks(step)
+    tendDamage(step)
     followChainElsewhere(step)
     const hadCopies = step.state.peers.copies.size > 0
     repeatCopy(step)

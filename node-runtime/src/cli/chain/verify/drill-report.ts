@@ -34,13 +34,19 @@ export const DRILL_REPORT: Verifiable = {
       ...laterChangesLine(options),
     ]
     if (options.json)
-      return printJson({ kind: 'drill', network: plan.network, key, plan, findings, proven: facts, notChecked })
-    print(`valid: report of drill ${plan.id} in network ${plan.network}`)
-    for (const line of facts) printLines(`proven: ${line}`)
-    for (const line of notChecked) printLines(`not checked: ${line}`)
-    print(`\nThe signer says: ${scenarioLine(plan, en)}`)
-    print(describeReport(report))
-    for (const line of untestedLines(report, en)) printLines(`not tested: ${line}`)
+      printJson({ kind: 'drill', network: plan.network, key, plan, findings, proven: facts, notChecked })
+    else {
+      print(`valid: report of drill ${plan.id} in network ${plan.network}`)
+      for (const line of facts) printLines(`proven: ${line}`)
+      for (const line of notChecked) printLines(`not checked: ${line}`)
+      print(`\nThe signer says: ${scenarioLine(plan, en)}`)
+      print(describeReport(report))
+      for (const line of untestedLines(report, en)) printLines(`not tested: ${line}`)
+    }
+    if (findings.verdict === 'passed') return
+    throw new BatonError('DRILL_FAILED', `the report is genuine, and says that drill ${plan.id} has not passed`, {
+      remedy: 'read in the report what went wrong, correct it, and repeat the drill',
+    })
   },
 }
 

@@ -35,8 +35,8 @@ export const FOLDER: Verifiable = {
     const unknown = [...unknownAfter(verified), ...laterChangesLine(options)]
     if (options.json) printJson(asJson(verified, genesis, unknown))
     else printLines(...asLines(verified, genesis, unknown))
-    const { stateProof, height, isEarlierBackup } = verified
-    if (stateProof.kind !== 'none' || isEarlierBackup) return
+    const { stateProof, height } = verified
+    if (stateProof.kind !== 'none') return
     throw new BatonError('PROOF_INVALID', `nothing proves the state of height ${height}: ${stateProof.why}`, {
       remedy: `add --execute or --application FILE; or take a backup while the chain moves; or compare the result of height ${height} with that of another node (--at)`,
     })

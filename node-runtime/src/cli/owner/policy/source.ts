@@ -14,7 +14,7 @@ import { commandContext } from '../../../client/command-context.ts'
 import { Endpoint, type EndpointRequest, type SaidOfItself } from '../../../client/endpoint.ts'
 import { normalizeUrl } from '../../../client/node-url.ts'
 import { nodeUrls } from '../../../client/node-urls.ts'
-import { staleWarning } from '../../../client/with-network.ts'
+import { STALE_READS, staleError } from '../../../client/stale-reads.ts'
 import { overviewSchema } from '../../../operator/console/local/overview-schema.ts'
 import { isFromNode } from '../../../platform/http/authority-url.ts'
 import type { IdentityClient } from '../../../setup/identity/identity-client.ts'
@@ -131,12 +131,15 @@ function throughControlPlane(client: IdentityClient): PolicySource {
 function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicySource {
   /** The first node that answers is asked from then on. */
   let asked = nodes
-  const warn = staleWarning()
   async function ask<T>(schema: z.ZodType<T>, request: EndpointRequest): Promise<T> {
     const [node, ...others] = asked as [Endpoint, ...Endpoint[]]
     try {
-      const onSaid = ({ stale }: SaidOfItself) => stale !== null && warn({ url: node.url, stale })
-      const answer = schema.safeParse(await node.request({ ...request, onSaid }))
+      const said: SaidOfItself = { stale: null, genesis: null }
+      const answer = schema.safeParse(await node.request({ ...request, onSaid: (told) => Object.assign(said, told) }))
+      if (said.stale !== null && request.method === 'GET') {
+        if (!STALE_READS.allowStale) throw staleError(node.url, said.stale)
+        STALE_READS.onStale({ url: node.url, stale: said.stale })
+      }
       if (answer.success) return answer.data
       throw new BatonError('UNREACHABLE', `the answer of ${node.url} is not that of a node`)
     } catch (error) {

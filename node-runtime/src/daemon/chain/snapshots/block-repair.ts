@@ -7,6 +7,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { isDropped } from '@baton/shared/core/chain/retention/dropping'
+import { isStateDamage } from '@baton/shared/core/chain/state/checked-state'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import { type CheckedHeader, checkStoredBlock, damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
@@ -39,6 +40,7 @@ export class BlockRepair {
     this.#checkSignatures = storedSignatures(node.store, () => node.state().chain.members)
     this.#job = node.job({ everyMs: PAUSE_MS, firstMs: 'rest' }, () => this.#advance())
     node.alert('block-damaged', () => this.#alert())
+    node.on('readFailed', this.failed)
     node.status('blocks', () => ({ first: firstBlock(node.store), damaged: this.damaged }))
     node.on('metrics', () => {
       node.metrics.set('baton_first_block', firstBlock(node.store))
@@ -51,10 +53,11 @@ export class BlockRepair {
     return [...this.#damaged.keys()].sort((a, b) => a - b)
   }
 
-  /** Takes any error of a read, and ignores those that name no damaged block. */
+  /** Takes any error of a read, and ignores those that are about no damage. */
   readonly failed = (error: unknown): void => {
     const height = damagedHeightIn(error)
     if (height !== null) this.found(height, messageOf(error))
+    else if (isStateDamage(error)) this.#node.enqueue({ kind: 'damaged', why: error.message })
   }
 
   /** Beyond the limit, the scan finds the block again later. */

@@ -18,7 +18,7 @@ export function watchEvidence(node: Node, copies: Pick<Copies, 'onlyIn'>): void 
         return `move ${path} to a safe place, because it may have the last copy of the blocks ${describeSpans(stake)}`
       })
     if (advice.length === 0) return null
-    return `this node has repaired a wrong result. Check its host, then ${advice.join(', and ')}`
+    return `this node has repaired a wrong result or a damaged state. Check its host, then ${advice.join(', and ')}`
   })
 }
 

@@ -10,6 +10,7 @@ import { fetchKeptBlocks } from './kept-blocks.ts'
 import { LastBlock } from './last-block.ts'
 import { ServedBlocks } from './served-blocks.ts'
 import { StateQuestions } from './state-questions.ts'
+import { scanState } from './state-scan.ts'
 import { StateServer } from './state-server.ts'
 import { StateTaker } from './state-taker.ts'
 
@@ -28,6 +29,7 @@ export function openSnapshots(node: Node, copies: Copies, restart: () => void, d
   const questions = new StateQuestions(node)
   const repair = new BlockRepair(node, questions)
   const server = new StateServer(node, repair.failed, new LastBlock(node), () => disk.isShort)
+  scanState(node, repair.failed)
   const taker = new StateTaker(node, questions, { restart, copies })
   if (node.config.fetchHistory) new HistoryFetcher(node, questions, disk)
   if (node.config.fetchHistory && node.config.retention !== null) fetchKeptBlocks(node, questions, copies, disk)

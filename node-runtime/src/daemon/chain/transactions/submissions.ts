@@ -10,16 +10,13 @@ import { BatonError, isErrorCode } from '@baton/shared/base/errors'
 import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
-import type { HashFunction } from '@baton/shared/base/step'
-import type { Application } from '@baton/shared/core/chain/application'
-import { type Admission, admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import type { Admission } from '@baton/shared/core/chain/blocks/admit-transaction'
 import { misfitIn } from '@baton/shared/core/chain/blocks/fits-chain'
 import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { BOUND, type MaybeBounded } from '@baton/shared/core/chain/execution/module-bound'
 import { isRulesVote } from '@baton/shared/core/chain/execution/rules-votes'
 import { lacksResult } from '@baton/shared/core/chain/state/first-block'
-import type { ChainReader } from '@baton/shared/core/chain/store'
 import { memberActionOf, type Receipt, type SignedTransaction } from '@baton/shared/core/chain/types'
 import { isClaiming } from '@baton/shared/core/node/peers/claimants'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
@@ -31,16 +28,12 @@ import { DEFAULT_LIMITS, type MemoryLimits, weightOf } from '../../../platform/m
 import type { ReportLimit } from '../../../platform/metrics/table.ts'
 import { verifyTransactions } from '../verification/transaction-signatures.ts'
 import { Admissions } from './admissions.ts'
+import { type AdmissionPorts, checkedAdmission } from './checked-admission.ts'
 import type { Mempool } from './mempool.ts'
 import { submissionError, unknownOutcome } from './submission-remedies.ts'
 import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submissions.ts'
 
-export interface SubmissionPorts {
-  readonly state: () => NodeState
-  readonly reader: Pick<ChainReader, 'transaction' | 'stateValue'>
-  /** That of the next block, so it is read for each use. */
-  readonly application: Application
-  readonly hash: HashFunction
+export interface SubmissionPorts extends AdmissionPorts {
   readonly verifier: Verifier
   readonly mempool: Mempool
   readonly send: (to: NodeId, message: PeerMessage) => boolean
@@ -65,6 +58,7 @@ const GATHERED_MAX = 16
 
 export class Submissions {
   readonly #ports: SubmissionPorts
+  readonly #admit: ReturnType<typeof checkedAdmission>
   readonly #admissions = new Admissions<Admission>({ goOn: (steps) => this.#slices.goOn(steps) })
   readonly #slices: TimeSlices
   readonly #waiting = new WaitingSubmissions()
@@ -89,6 +83,7 @@ export class Submissions {
 
   constructor(ports: SubmissionPorts) {
     this.#ports = ports
+    this.#admit = checkedAdmission(ports)
     this.#slices = ports.slices ?? new TimeSlices()
     const { submissionWeight, gossipBytes } = ports.memory ?? DEFAULT_LIMITS
     this.#openWeight = new Allowance(submissionWeight)
@@ -240,11 +235,6 @@ export class Submissions {
     } catch {
       return undefined
     }
-  }
-
-  #admit(signed: SignedTransaction): Admission {
-    const { hash, state, reader, application } = this.#ports
-    return admitTransaction(hash, state().chain, signed, reader, application)
   }
 
   #admits(signed: SignedTransaction): boolean {

@@ -62,6 +62,7 @@ export function acceptTransactions(node: Node, disk: Pick<DiskRoomWatch, 'refusa
     memory,
     state,
     reader: store,
+    readFailed: (error) => node.emit('readFailed', error),
     get application() {
       return applications.next(state().chain)
     },

@@ -69,27 +69,22 @@ export class CellDoubts {
     const doubts: Doubt[] = []
     for (const place of this.#used ?? row.cells.keys()) {
       const cell = row.cells[place] ?? ''
-      const add = (kind: DoubtKind, why: string | null, isMild = false) => {
+      const add = (kind: DoubtKind, why: string | null) => {
         if (why === null) return
         const name = quoted(this.#layout.columns.names[place] ?? '')
-        doubts.push({
-          kind,
-          why: isBlank(cell) ? `${name} ${why}` : `${name} is ${quoted(cell)}, which ${why}`,
-          isMild,
-        })
+        doubts.push({ kind, why: isBlank(cell) ? `${name} ${why}` : `${name} is ${quoted(cell)}, which ${why}` })
       }
       const format = this.#layout.formats.get(place)
       add('cells', this.#withoutValue(row, place))
-      add('columns', this.#otherTwin(row, place), true)
+      add('columns', this.#otherTwin(row, place))
       if (isBlank(cell)) continue
       const isAmount = place === this.#amount
       if (row.view !== undefined) {
         const sights = this.#sights.get(place) ?? this.#sights.set(place, new SightDoubts()).get(place)!
         const use = { format, isAmount, asset: isAmount ? asset : null }
-        for (const { kind, why, isMild } of sights.in(row, place, use)) add(kind, why, isMild)
+        for (const { kind, why } of sights.in(row, place, use)) add(kind, why)
       }
-      if (OVERRIDE.test(cell))
-        add('shown', 'has a character that reverses the order of what is shown: type it again', true)
+      if (OVERRIDE.test(cell)) add('shown', 'has a character that reverses the order of what is shown: type it again')
       add('shortened', this.#shortened(row, place, format))
       if (format === undefined) add('keys', this.#keys.get(place)?.doubt(cell, row.line) ?? null)
       else add(format.kind === 'date' ? 'dates' : 'amounts', this.#otherForm(row, place, format, declared))

@@ -63,7 +63,7 @@ export class CsvRows {
       const text = this.#text.slice(at, found.next)
       const isCut = !text.endsWith('\n') && !text.endsWith('\r')
       this.#skips = isCut && !last
-      const row = { line: this.#line, at, cells: found.cells, isCut }
+      const row = { line: this.#line, at, cells: found.cells, isCut, mayGoOn: isCut && !text.endsWith('"') }
       const why =
         text.length > LIMITS.inputLineCharacters ? TOO_LONG : whyWrongEncoding(text, this.#line, this.#encoding)
       if (found.hasWrongQuotes) this.#wrongQuotes += 1

@@ -42,15 +42,13 @@ export class OneCurrency {
   readonly #seen = new Map<string | null, { readonly first: string; readonly codes: readonly string[] }>()
 
   /** What contradicts these codes, or null. @param where can follow "than", for a later row */
-  against(codes: readonly string[], where: string, format: Format | undefined, asset: string | null) {
+  against(codes: readonly string[], where: string, format: Format | undefined, asset: string | null): string | null {
     const excludes = (others: readonly string[] | null) => others?.every((code) => !codes.includes(code))
-    if (asset !== null && excludes(currenciesOfAsset(asset))) return { other: `the asset ${asset}`, isMild: false }
-    if (format?.kind === 'number' && excludes(currenciesOf(format.unit))) {
-      return { other: `the form ${format.form}`, isMild: false }
-    }
+    if (asset !== null && excludes(currenciesOfAsset(asset))) return `the asset ${asset}`
+    if (format?.kind === 'number' && excludes(currenciesOf(format.unit))) return `the form ${format.form}`
     const seen = this.#seen.get(asset) ?? { first: where, codes }
     const common = seen.codes.filter((code) => codes.includes(code))
-    if (common.length === 0) return { other: seen.first, isMild: true }
+    if (common.length === 0) return seen.first
     this.#seen.set(asset, { ...seen, codes: common })
     return null
   }

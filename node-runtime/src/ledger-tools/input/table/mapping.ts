@@ -16,11 +16,15 @@ import type { TableRow } from './table-row.ts'
 import { columnsOf, parseTemplate, type Template } from './template.ts'
 
 export interface Mapping {
-  /** As compact JSON. */
+  /** As compact JSON, without what leaves the actions as they are. */
   readonly text: string
   /** All columns that it names. */
   readonly columns: readonly string[]
   readonly formats: Readonly<Record<string, Format>>
+  /** The columns that it signs, expects values in, or ignores. A table of payments may have no others. */
+  readonly settled: readonly string[]
+  /** By column: the cells with which a row may be signed. */
+  readonly expected: Readonly<Record<string, readonly string[]>>
   /** True when an action has all cells of its row. */
   readonly isWhole: boolean
   /** True when its actions move money. */
@@ -73,6 +77,8 @@ const count = z.union([z.int().min(0), column], 'must be a whole number or a col
 const record = z.strictObject({ key: template, value: z.unknown().optional(), ifVersion: count.optional() })
 const schema = z.strictObject({
   columns: z.record(z.string(), formatSchema).default({}),
+  ignore: z.array(z.string(), 'must be a list of columns, such as ["Note"]').default([]),
+  expect: z.record(z.string(), z.array(z.string(), 'must be a list of cells, such as ["open"]')).default({}),
   put: record.optional(),
   seal: record.extend({ readers: z.array(template).min(1, 'must not be empty') }).optional(),
   transfer: z.strictObject({ to: template, amount: count, sequence: count }).optional(),
@@ -96,8 +102,8 @@ function mappingFrom(text: string, source: string): Mapping {
     const issue = parsed.error.issues[0]!
     throw wrong(source, [issue.path.join('.'), issue.message].filter((part) => part !== '').join(': '))
   }
-  const { columns, seal, put = seal, transfer, mint, pay, issue } = parsed.data
-  const used = new Set(Object.keys(columns))
+  const { columns, ignore, expect, seal, put = seal, transfer, mint, pay, issue } = parsed.data
+  const used = new Set(Object.keys(expect))
   const note = (parts: Template): Template => {
     for (const name of columnsOf(parts)) used.add(name)
     return parts
@@ -152,9 +158,11 @@ function mappingFrom(text: string, source: string): Mapping {
     throw wrong(source, '"minorUnits":"asset" needs pay or issue with an asset, and a column as the amount')
   }
   return {
-    text: JSON.stringify(json),
-    columns: [...used],
+    text: JSON.stringify({ ...(json as object), ignore: undefined, expect: undefined }),
+    columns: [...new Set([...Object.keys(columns), ...used])],
     formats: columns,
+    settled: [...used, ...ignore],
+    expected: expect,
     isWhole: put !== undefined && put.value === undefined,
     pays: put === undefined,
     identifying: columnsOf(put?.key ?? reference ?? []),

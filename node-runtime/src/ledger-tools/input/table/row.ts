@@ -11,6 +11,8 @@ export interface Row {
   readonly view?: View
   /** The file ends in it, without a line end. */
   readonly isCut?: boolean
+  /** Its last cell has no closing quotation mark either. */
+  readonly mayGoOn?: boolean
   /** Why its cells are unknown. For `quotes`, `cells` are those before the wrong one. */
   readonly wrong?: { readonly kind: 'quotes' } | { readonly kind: 'other'; readonly why: string }
 }

@@ -35,12 +35,10 @@ export class SightDoubts {
   /** Takes each row in which the cell is not blank, in order. */
   *in(row: Row, place: number, use: Use): Generator<Doubt> {
     const stale = row.view?.whyStale(place)
-    if (stale) yield { kind: 'cells', why: stale, isMild: true }
+    if (stale) yield { kind: 'cells', why: stale }
     for (const sight of row.view?.sightsAt(place) ?? []) {
       for (const doubt of this.#inSight(row, place, use, sight)) {
-        yield sight.isUnsure
-          ? { ...doubt, why: `may, under a conditional format, be a cell that ${doubt.why}`, isMild: true }
-          : doubt
+        yield sight.isUnsure ? { ...doubt, why: `may, under a conditional format, be a cell that ${doubt.why}` } : doubt
       }
     }
   }
@@ -52,16 +50,15 @@ export class SightDoubts {
     const isZero = Number(number) === 0
     if (mark !== null && (!isZero || mark === 'struck')) {
       const [kind, why] = MARKS[mark]
-      yield { kind, why, isMild: mark === 'shifted' }
+      yield { kind, why }
     }
-    if (use.isAmount && (isDate || isTime)) yield shownAs(shown ?? '', 'a date or a time', true)
+    if (use.isAmount && (isDate || isTime)) yield shownAs(shown ?? '', 'a date or a time')
     if (mark === 'blank' || isDate || isTime || (isZero && !/[1-9]/.test(shown ?? ''))) return
     const isNumber = number !== undefined && (use.isAmount || use.format?.kind === 'number')
     const text = plain(cells[place]!)
-    if (shown === null)
-      yield { kind: 'shown', why: 'has a number format that Baton cannot read: choose another', isMild: true }
+    if (shown === null) yield { kind: 'shown', why: 'has a number format that Baton cannot read: choose another' }
     else if (!isNumber && plain(shown) === text) return
-    else if (number === undefined) yield shownAs(shown, 'with other text', true)
+    else if (number === undefined) yield shownAs(shown, 'with other text')
     // A percentage is signed as its fraction, and a long reference in full, wherever a sheet shortens it.
     else if (use.isAmount || !(sight.isGeneral || text.endsWith('%')))
       yield* this.#inNumber(Number(number), shown, sight, use)
@@ -70,32 +67,32 @@ export class SightDoubts {
   *#inNumber(stored: number, shown: string, sight: Sight, use: Use): Generator<Doubt> {
     const [, before = '', whole, decimals = '', exponent = '0', behind = ''] =
       SHOWN_NUMBER.exec(plain(shown).replace(NO_DECIMALS, '')) ?? []
-    if (whole === undefined) return yield shownAs(shown, 'and not as this number', true)
+    if (whole === undefined) return yield shownAs(shown, 'and not as this number')
     const named = [use.format?.kind === 'number' ? use.format.unit : '', use.asset?.split('/')[1] ?? '']
     for (const unit of [before, behind].flatMap(unitsIn)) {
       const codes = currenciesOf(unit)
       if (codes !== null) yield* this.#inCurrency(shown, codes, use)
       // Other text can be a scale, a sign or a remark.
       else if (!named.some((name) => name.toLowerCase() === unit.toLowerCase())) {
-        return yield shownAs(shown, `with the text ${quoted(unit)}`, true)
+        return yield shownAs(shown, `with the text ${quoted(unit)}`)
       }
     }
     const size = Number(`${whole.replace(/\D/g, '')}.${decimals}0e${exponent}`)
     const apart = Math.abs(size - Math.abs(stored))
     const isRounded = apart <= 0.51 * 10 ** (Number(exponent) - decimals.length)
-    if (apart > 0) yield shownAs(shown, isRounded ? 'rounded' : 'in another scale', isRounded)
+    if (apart > 0) yield shownAs(shown, isRounded ? 'rounded' : 'in another scale')
     const isNegative = /[-−–▲△]/.test(before + behind) || (before.includes('(') && behind.includes(')'))
     // Some sheets show a negative number only in red.
     if (size > 0 && (stored < 0 ? !isNegative && !sight.hasOwnColor : isNegative))
-      yield shownAs(shown, 'with another sign', false)
+      yield shownAs(shown, 'with another sign')
   }
 
   *#inCurrency(shown: string, codes: readonly string[], { format, asset }: Use): Generator<Doubt> {
     const text = quoted(shown.trim())
     const found = this.#currency.against(codes, `${text} above it`, format, asset)
     if (found === null) return
-    const why = `is shown as ${text}, in another currency than ${found.other}: correct the cell or the mapping`
-    yield { kind: 'currency', why, isMild: found.isMild }
+    const why = `is shown as ${text}, in another currency than ${found}: correct the cell or the mapping`
+    yield { kind: 'currency', why }
   }
 }
 
@@ -105,7 +102,7 @@ function unitsIn(text: string): readonly string[] {
   return words.length > 1 && currenciesOf(words.join('')) !== null ? [words.join('')] : words
 }
 
-function shownAs(shown: string, how: string, isMild: boolean): Doubt {
+function shownAs(shown: string, how: string): Doubt {
   const remedy = how === 'rounded' ? 'round the value, or show all its decimals' : 'correct the cell or its format'
-  return { kind: 'shown', why: `is shown as ${quoted(shown.trim())}, ${how}: ${remedy}`, isMild }
+  return { kind: 'shown', why: `is shown as ${quoted(shown.trim())}, ${how}: ${remedy}` }
 }

@@ -1,10 +1,12 @@
 /** Turns each row of a table into the JSON line of its action, so that everything else works as for JSON lines. */
+
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { quoted, withoutInvisible } from '../../../platform/text/invisible.ts'
 import { type Doubt, type DoubtKind, doubted } from '../doubt.ts'
 import type { InputLine } from '../input-line.ts'
 import { CellDoubts } from './cell-doubts.ts'
+import { columnUse } from './column-use.ts'
 import { oneLine } from './columns.ts'
 import type { Header } from './header.ts'
 import type { Mapping } from './mapping.ts'
@@ -34,8 +36,6 @@ export interface TableOptions {
   readonly onSheet?: (name: string) => void
   /** Is told of each row with cells that makes no action. @param what `a row of totals` */
   readonly onLeftOut?: (line: number, what: string) => void
-  /** Is told of the first doubt of each kind that stops no record. */
-  readonly onWarning?: (line: number, what: string) => void
 }
 
 /** What only one kind of file has. */
@@ -44,6 +44,11 @@ export interface Source {
   readonly isColumnHidden?: (place: number) => boolean
   /** About the whole table. They are told with its first row. */
   readonly doubts?: readonly Doubt[]
+}
+
+const STRUCK: Doubt = {
+  kind: 'void',
+  why: 'a cell of the row is struck through: delete the row, or leave it out with --skip',
 }
 
 export class Table {
@@ -59,15 +64,18 @@ export class Table {
   readonly #decimals = new Map<string, number | null>()
   /** The places of the columns that the mapping names. */
   readonly #named: readonly number[]
-  readonly #warned = new Map<DoubtKind, string>()
+  readonly #columnDoubts: (row: Row) => Doubt[]
   #untold: readonly Doubt[]
   #rows = 0
   #followsGap = false
+  #above: readonly string[] = []
   /** The number of cells in the row before. */
   #width = Number.POSITIVE_INFINITY
 
   /** @throws BatonError BAD_REQUEST */
-  constructor({ columns, line, head }: Header, source: Source, mapping: Mapping, options: TableOptions) {
+  constructor(header: Header, source: Source, mapping: Mapping, options: TableOptions) {
+    const { columns, line, head } = header
+    this.#columnDoubts = columnUse(header, mapping)
     const formats = new Map(Object.entries(mapping.formats).map(([name, format]) => [columns.find(name)!, format]))
     this.#mapping = mapping
     this.#options = options
@@ -100,7 +108,9 @@ export class Table {
       const asset = this.#assetOf(row)
       if (asset !== null && !this.#decimals.has(asset)) await this.#askFor(asset)
       const line = this.#line(row, asset, followsGap)
-      if (line !== null) found.push(line)
+      if (line === null) continue
+      found.push(row.isCut ? { ...line, isCut: true } : line)
+      this.#above = row.cells
     }
     return found
   }
@@ -141,39 +151,44 @@ export class Table {
     const doubts = [
       ...this.#untold,
       ...this.#rowDoubts(row),
+      ...this.#columnDoubts(row),
       ...this.#doubts.in(row, asset, decimals === null ? null : { asset: asset!, decimals }),
       ...(this.#words?.in(row, asset) ?? []),
+      ...this.#cutDoubts(row, decimals),
+      ...(row.view?.hasStruckCell ? [STRUCK] : []),
     ]
     this.#untold = []
     const doubt = this.#stopping(doubts, row.line)
     if (doubt !== undefined) return doubted(place, doubt)
-    // An earlier price may be struck through in a column that is not signed.
-    if (row.view?.hasStruckCell && !accept.includes('void')) {
-      this.#warn({ kind: 'void', why: 'a cell that the mapping does not use is struck through' }, row.line)
-    }
     survey?.noteRow(this.#layout.columns, row)
     const action = this.#mapping.write(new TableRow(this.#layout, row, before, decimals ?? this.#whyNoDecimals(asset)))
     return action.ok ? { ...place, text: action.value } : { ...place, text: '', wrong: action.why }
   }
 
-  /** The first doubt that stops the line. If there is none, it tells of the others. */
+  /** The first doubt that the user has not accepted. */
   #stopping(doubts: readonly Doubt[], line: number): Doubt | undefined {
     const { accept = [], survey } = this.#options
-    const doubt = doubts.find(({ kind, isMild }) => !accept.includes(kind) && (this.#mapping.pays || !isMild))
-    if (doubt !== undefined || doubts.length === 0) return doubt
-    for (const [kind, [first]] of Map.groupBy(doubts, (one) => one.kind)) {
-      if (accept.includes(kind)) survey?.note(`a doubt that --accept ${kind} sets aside`, line)
-      else this.#warn(first!, line)
-    }
+    const doubt = doubts.find(({ kind }) => !accept.includes(kind))
+    if (doubt !== undefined) return doubt
+    for (const kind of new Set(doubts.map((one) => one.kind)))
+      survey?.note(`a doubt that --accept ${kind} sets aside`, line)
     return undefined
   }
 
-  #warn({ kind, why }: Doubt, line: number): void {
-    if (!this.#warned.has(kind)) {
-      this.#warned.set(kind, why)
-      this.#options.onWarning?.(line, why)
-    }
-    this.#options.survey?.note(this.#warned.get(kind)!, line)
+  /** Many programs write no last line end. So the last cell counts as whole if it has all its decimals, or the length of the cell above. */
+  *#cutDoubts({ cells, mayGoOn }: Row, declared: number | null): Generator<Doubt> {
+    const at = cells.length - 1
+    const { pays, amount } = this.#mapping
+    if (!mayGoOn || !pays || !this.#named.includes(at)) return
+    const format = this.#layout.formats.get(at)
+    const cell = cells[at]!
+    const [, mark, decimals = ''] = /([.,])(\d+)$/.exec(cell) ?? []
+    const hasDecimals =
+      format?.kind === 'number' && mark === format.point && decimals.length >= (amount?.decimals ?? declared ?? 2)
+    const isAmount = amount !== null && at === this.#layout.columns.find(amount.column)
+    if (isAmount ? hasDecimals || !/[\d.,]$/.test(cell) : cell.length >= (this.#above[at]?.length ?? 0)) return
+    const why = `the file ends with ${quoted(cell)} and no line end, so it may be cut off: if it is whole, add a line end, or give --total`
+    yield { kind: 'cut', why }
   }
 
   #whyWrong({ cells, wrong, isCut }: Row): string | null {
@@ -205,11 +220,7 @@ export class Table {
       const remedy = isWhole
         ? 'in the record: show it, delete it, or name the other columns in a mapping'
         : 'signed: show it'
-      yield {
-        kind: 'hidden',
-        why: `the column ${quoted(names[unseen]!)} is hidden, and would be ${remedy}`,
-        isMild: !isWhole,
-      }
+      yield { kind: 'hidden', why: `the column ${quoted(names[unseen]!)} is hidden, and would be ${remedy}` }
     }
     if (separator === ',' && cells.length > Math.max(names.length, this.#width)) {
       const at = cells.findIndex(

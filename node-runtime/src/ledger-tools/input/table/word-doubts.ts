@@ -1,4 +1,4 @@
-/** Finds words around a payment that give its amount another currency or scale, or call it off (CLI14). They are English, German and Chinese. */
+/** Finds words in a heading, a title or a footer that give the amounts of payments another currency or scale (CLI14). */
 import { comparable, quoted } from '../../../platform/text/invisible.ts'
 import type { Doubt } from '../doubt.ts'
 import { currenciesOf, OneCurrency, usualCurrenciesOf } from './currencies.ts'
@@ -12,16 +12,7 @@ const CHARACTERS_MAX = 200
 const CELLS_MAX = 16
 const CURRENCY =
   '(?:payment[ _]?)?(?:currency|curr?|ccy)(?:[ _]?code)?|w(?:ä|ae)hrung|whg|[币幣][种種别別]|[货貨][币幣]'
-/** `Invoice currency` belongs to another amount, and `Order status` to no payment. */
-const CURRENCY_COLUMN = new RegExp(`^(?:${CURRENCY}|asset)$`)
-const STATUS_COLUMN =
-  /^(?:(?:payment[ _]?|zahlungs)?stat(?:us|e)|(?:note|remark|comment)s?|(?:be|an)merkung(?:en)?|kommentar|(?:付款|支付)?[状狀][态態]|[备備][注註]|)$/
-const VOID_WORD =
-  "void(?:ed)?|cancel(?:l?ed)?|deleted|withdrawn|revoked|rejected|(?:do not|don['’]t) pay|storn(?:o|iert)|annulliert|ungültig|gelöscht|abgelehnt|nicht (?:be)?zahlen|已?(?:作[废廢]|取消|撤[销銷]|[删刪]除)"
-/** Alone, or before a date or a reason. `Cancelled flight` is what a refund is for. */
-const VOID = new RegExp(`^[^\\p{L}\\p{N}]*(?:${VOID_WORD})(?:$| ?[^\\p{L} ]| (?:on|by|am|von)\\b)`, 'u')
-const VOID_COLUMN = new RegExp(`^(?:is[ _]?|是否)?(?:${VOID_WORD})$`)
-const YES = /^(?:y|yes|true|x|1|j|ja|wahr|是|[✓✔√])$/
+const CURRENCY_LABEL = new RegExp(`^(?:${CURRENCY}|asset)$`)
 /** A title or a footer that speaks of the amounts, and the part of it that does. */
 const ABOUT_AMOUNTS = new RegExp(
   `(?:^|\\(|(?:amounts|figures|values|beträge|angaben|werte) (?:are )?)in [^)]*|(?:^|[ (])(?:${CURRENCY}|unit|einheit|(?:金[额額])?[单單]位) ?:.*`,
@@ -43,54 +34,29 @@ export class WordDoubts {
   readonly #amount: number
   readonly #format: Format | undefined
   readonly #currency = new OneCurrency()
-  readonly #currencyColumns: ReadonlySet<number>
-  readonly #statusColumns: ReadonlySet<number>
-  readonly #voidColumns: ReadonlySet<number>
   /** Each is compared with each asset once. */
   readonly #said: readonly Said[]
   readonly #assets = new Set<string | null>()
 
   /** @param amount the place of its column @param above the rows above the names */
   constructor({ columns, formats }: Layout, amount: number | null, above: readonly Row[]) {
-    const named = (pattern: RegExp) =>
-      [...columns.written.keys()].filter((at) => pattern.test(comparable(columns.written[at]!).replace(/[.:?]$/, '')))
     this.#names = columns.names
-    this.#statusColumns = new Set(named(STATUS_COLUMN))
-    this.#voidColumns = new Set(named(VOID_COLUMN))
     this.#amount = amount ?? -1
     this.#format = formats.get(this.#amount)
     const heading = plain(columns.written[this.#amount] ?? '').slice(0, CHARACTERS_MAX)
-    // Beside `Amount (EUR)`, a column `Currency` is that of an invoice.
-    const isNamed = currenciesIn(heading).length > 0
-    const beside = amount === null ? [] : [amount - 1, amount + 1].filter((at) => columns.isUnnamed(at))
-    this.#currencyColumns = new Set(isNamed ? [] : [...named(CURRENCY_COLUMN), ...beside])
     this.#said = [{ where: `the column ${quoted(heading)}`, text: heading }, ...above.flatMap(saidIn)]
   }
 
   /** Takes each row with a payment, in order. */
-  *in({ cells, line }: Row, asset: string | null): Generator<Doubt> {
-    const wordsAt = (at: number) => (cells[at] ?? '').slice(0, CHARACTERS_MAX)
-    const cell = (at: number) => `${quoted(this.#names[at]!)} is ${quoted(cells[at]!)}`
-    // A header may have far more columns than a row has cells.
-    const among = (places: ReadonlySet<number>) => [...cells.keys()].filter((at) => places.has(at) && cells[at] !== '')
-    const says = (words: RegExp) => (at: number) => words.test(comparable(wordsAt(at)))
-    const flags = among(this.#voidColumns)
-    const voided = [...among(this.#statusColumns), ...flags].find(says(VOID)) ?? flags.find(says(YES))
-    if (voided !== undefined) {
-      yield { kind: 'void', why: `${cell(voided)}: delete the row, or leave it out with --skip ${line}` }
-    }
+  *in({ cells }: Row, asset: string | null): Generator<Doubt> {
     if (!this.#assets.has(asset)) for (const said of this.#said) yield* this.#inSaid(said, asset)
     this.#assets.add(asset)
     // A text such as `$5.00` is read without the currency of its form.
     const unit = this.#format?.kind === 'number' ? this.#format.unit : ''
     const own = unit !== '' && plain(cells[this.#amount] ?? '').includes(unit) ? currenciesOf(unit) : null
-    if (own !== null) yield* this.#inCurrency(own, `${cell(this.#amount)}, which`, `${quoted(unit)} above it`, asset)
-    // Of several such columns, one is that of the payment.
-    const filled = among(this.#currencyColumns).filter((at) => currenciesOf(plain(wordsAt(at))) !== null)
-    const codes = filled.flatMap((at) => currenciesOf(plain(wordsAt(at)))!)
-    if (filled.length > 0) {
-      yield* this.#inCurrency(codes, `${cell(filled[0]!)}, which`, `${quoted(wordsAt(filled[0]!))} above it`, asset)
-    }
+    if (own === null) return
+    const subject = `${quoted(this.#names[this.#amount]!)} is ${quoted(cells[this.#amount]!)}, which`
+    yield* this.#inCurrency(own, subject, `${quoted(unit)} above it`, asset)
   }
 
   /** Takes each footer, after the payments above it. */
@@ -112,10 +78,7 @@ export class WordDoubts {
   *#inCurrency(codes: readonly string[], subject: string, where: string, asset: string | null): Generator<Doubt> {
     const found = this.#currency.against(codes, where, this.#format, asset)
     if (found === null) return
-    yield {
-      kind: 'currency',
-      why: `${subject} names another currency than ${found.other}: correct the table or the mapping`,
-    }
+    yield { kind: 'currency', why: `${subject} names another currency than ${found}: correct the table or the mapping` }
   }
 }
 
@@ -126,7 +89,7 @@ function saidIn({ cells }: Row): readonly Said[] {
     .slice(0, CELLS_MAX)
     .map((cell) => plain(cell.slice(0, CHARACTERS_MAX)))
   return filled.flatMap((cell, at) => {
-    const isLabel = CURRENCY_COLUMN.test(comparable(cell).replace(/ ?:$/, ''))
+    const isLabel = CURRENCY_LABEL.test(comparable(cell).replace(/ ?:$/, ''))
     const whole = isLabel ? `${cell.replace(/ ?:$/, '')}: ${filled[at + 1] ?? ''}` : cell
     const text = ABOUT_AMOUNTS.exec(whole)?.[0]
     return text === undefined ? [] : [{ where: `the text ${quoted(whole)}`, text }]

@@ -19,7 +19,6 @@ export function doubtAbout(other: SheetHead, header: Header<SheetHead>, { column
   const doubt = (what: string): Doubt => ({
     kind: 'sheets',
     why: `the ${isHidden ? 'hidden ' : ''}sheet ${quoted(name)} ${what}, and is left out: put all rows on one sheet, or choose with --sheet ${shellWord(header.head.sheet.name)}`,
-    isMild: true,
   })
   if (header.line > 0 && hasColumns(other, columns, undefined)) return doubt('has the columns too')
   const places = columns.map((column) => header.columns.find(column)!)

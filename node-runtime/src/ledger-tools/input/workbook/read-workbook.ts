@@ -81,7 +81,7 @@ async function whole(name: string, input: AsyncIterable<Buffer>): Promise<Buffer
 
 /** Of the sheet that the user names, or else of all. */
 async function headsOf(name: string, workbook: Workbook, options: TableOptions): Promise<FramedHead[]> {
-  const { sheet: wanted, survey, onWarning } = options
+  const { sheet: wanted } = options
   const isWanted = (sheet: Sheet) =>
     wanted === undefined ? !sheet.isHidden : sheet.name.trim().toLowerCase() === wanted.trim().toLowerCase()
   const sheets = workbook.sheets.filter((sheet) => wanted === undefined || isWanted(sheet))
@@ -109,11 +109,8 @@ async function headsOf(name: string, workbook: Workbook, options: TableOptions):
   }
   for (const sheet of sheets) {
     await add(sheet).catch((error: unknown) => {
-      // Nobody sees a hidden sheet, and nothing of it is signed.
       if (isWanted(sheet) || error instanceof BatonError) throw error
-      const why = `the hidden sheet ${quoted(sheet.name)} is damaged, and is left out`
-      survey?.note(why, 1)
-      onWarning?.(1, why)
+      throw whichSheet(`the hidden sheet ${quoted(sheet.name)} is damaged, and may have rows of the table`, sheets)
     })
   }
   return heads

@@ -73,6 +73,11 @@ export class BlockState implements StateView {
     for (const { key, value } of writes) this.#written.set(key, value)
   }
 
+  /** What the transactions have read of the stored state. */
+  reads(): ReadonlyMap<string, Uint8Array | null> {
+    return this.#read
+  }
+
   /** The last value of every key that was written. */
   changes(): ReadonlyMap<string, Uint8Array | null> {
     return this.#written

@@ -15,11 +15,14 @@ import { encodeHeader } from '../codec/block-header.ts'
 import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
 import { chainInvariants } from '../invariants.ts'
 import { encodeChangeProof, writeChangeProof } from '../proofs/change-proof.ts'
-import { changingState, openedAt, stateRoot } from '../state/state-tree.ts'
+import type { RowReader } from '../state/branch.ts'
+import { valueHashIn } from '../state/bucket.ts'
+import { checkEntry, checkedRows } from '../state/checked-state.ts'
+import { changingState, findBucket, hashKey, openedAt, stateRoot } from '../state/state-tree.ts'
 import { writeRoots, writeTokens } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
-import { type Block, memberActionOf, type Receipt, type SignedTransaction } from '../types.ts'
+import { type Block, memberActionOf, type Receipt, type SignedTransaction, SYSTEM_PREFIX } from '../types.ts'
 import { BlockState } from './block-state.ts'
 import { earlierRecords } from './earlier-records.ts'
 import { checkedExecution, type Execution, executeTransaction, type Run } from './execute-transaction.ts'
@@ -131,7 +134,9 @@ export function* executingBlock(
   }
   const receiptsRoot = merkleRoot(hash, executions.encoded)
   const opened = openedAt(chain.tree, beginOf(chain.votes, 4), header.height)
-  const buckets = yield* changingState(hash, chain.tree, changes, reader, opened)
+  const rows = checkedRows(hash, reader)
+  const kept = yield* checkReads(hash, chain, state, rows)
+  const buckets = yield* changingState(hash, chain.tree, changes, kept, opened)
   const parts: ResultParts = {
     previous: chain.tip.result,
     state: stateRoot(chain.tree),
@@ -159,6 +164,29 @@ export function* executingBlock(
   const broken = chainInvariants(chain, next)
   assert(broken.length === 0, `after block ${header.height}: ${broken.join(', ')}`)
   return { chain: next, writes, receipts: executions.receipts, result, trace }
+}
+
+/**
+ * HI3: no result rests on a damaged entry. A transaction also asks for many entries that do not exist, and that it leaves so: those are left to the scan.
+ * @returns the rows, without a second read of those that were checked
+ */
+function* checkReads(
+  hash: HashFunction,
+  { tree }: ChainState,
+  state: BlockState,
+  rows: RowReader,
+): LongWork<RowReader> {
+  const known = new Map<number, Uint8Array | null>()
+  const kept: RowReader = {
+    bucketLeaves: (row, expected) => known.get(row) ?? known.set(row, rows.bucketLeaves(row, expected)).get(row)!,
+  }
+  for (const [key, value] of state.reads()) {
+    if (key.startsWith(SYSTEM_PREFIX) || (value === null && !state.changes().has(key))) continue
+    const keyHash = hashKey(hash, key)
+    checkEntry(hash, key, value, valueHashIn(findBucket(tree, kept, keyHash).leaves, keyHash))
+    yield
+  }
+  return kept
 }
 
 /** @param joining entries that were stored, and not yet in the tree */

@@ -12,7 +12,10 @@ import { blockTransaction } from '../codec/block.ts'
 import { decodeReceipt } from '../codec/receipt.ts'
 import { decodeSigned } from '../codec/transaction.ts'
 import { storedState } from '../execution/block-state.ts'
+import { valueHashIn } from '../state/bucket.ts'
+import { checkEntry, checkedRows } from '../state/checked-state.ts'
 import { transactionNotHere } from '../state/first-block.ts'
+import { hashKey } from '../state/state-tree.ts'
 import { readOf } from '../state/stored-block.ts'
 import { storedResultParts } from '../state/stored-chain.ts'
 import { damagedBlock } from '../state/stored-field.ts'
@@ -60,7 +63,7 @@ export interface QueryContext {
   readonly application: Application
 }
 
-/** Uses `chain` only in the first step, so that the answer is for the tip at that time. */
+/** Uses `chain` only in the first step, so that the answer is for the tip at that time. @throws BatonError STORAGE_DAMAGED */
 export function* answerYielding(chain: ChainState, path: string, context: QueryContext): LongWork<Result<QueryAnswer>> {
   const { hash, reader, application } = context
   const keys = new Set<string>()
@@ -70,11 +73,12 @@ export function* answerYielding(chain: ChainState, path: string, context: QueryC
   // Before the proofs: a getter may read the state.
   const atOnce = rest === undefined ? outcome.value : null
   const { height, result, parts } = chain.tip
-  const prove = (key: string) => ({
-    key,
-    value: reader.stateValue(key),
-    state: proveState(hash, chain.tree, reader, key),
-  })
+  const rows = checkedRows(hash, reader)
+  const prove = (key: string) => {
+    const [value, state] = [reader.stateValue(key), proveState(hash, chain.tree, rows, key)]
+    checkEntry(hash, key, value, valueHashIn(state.leaves, hashKey(hash, key)))
+    return { key, value, state }
+  }
   const proof = outcome.key === null ? null : { ...prove(outcome.key), result: parts }
   const entries = [...keys].filter((key) => key !== outcome.key).map(prove)
   const reads = { result: certifiedParts(hash, reader, chain) ?? parts, entries }

@@ -11,7 +11,7 @@ import { keepShape, UNUSED } from '../../../base/keep-shape.ts'
 import type { LongWork } from '../../../base/long-work.ts'
 import { SLOT_BYTES, slots } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
-import type { ChainReader, LeafChange, LedgerWrite } from '../store.ts'
+import type { LeafChange, LedgerWrite } from '../store.ts'
 import { bucketHash, bucketHashBytes, changeLeaves, EMPTY_LEAVES, LEAF_BYTES } from './bucket.ts'
 
 export const FANOUT = 16
@@ -27,7 +27,10 @@ const BRANCH_BYTES = NODE.length + FANOUT * SLOT_BYTES
 const DIGITS = Array.from({ length: FANOUT }, (_, digit) => digit)
 
 export type BucketWrite = Extract<LedgerWrite, { kind: 'bucket' }>
-export type RowReader = Pick<ChainReader, 'bucketLeaves'>
+export interface RowReader {
+  /** @param hash what the row must have, by the tree */
+  bucketLeaves(row: number, hash?: Uint8Array): Uint8Array | null
+}
 
 export interface RowRules {
   /** Of the fixed level. */
@@ -67,7 +70,7 @@ export function digitAt(keyHash: Uint8Array, depth: number, at = 0): number {
 /** The content of a row. Its hash shows whether it is empty, which saves a read. */
 export function readRow({ emptyBucket }: RowRules, reader: RowReader, row: number, hash: Uint8Array): Uint8Array {
   if (sameBytes(hash, emptyBucket)) return EMPTY_LEAVES
-  const content = reader.bucketLeaves(row)
+  const content = reader.bucketLeaves(row, hash)
   assert(content !== null, `bucket ${row} is in the tree but not in the store`)
   return content
 }

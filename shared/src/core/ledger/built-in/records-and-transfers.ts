@@ -21,6 +21,7 @@ import { OWNED_QUERIES } from '../owned/owned-queries.ts'
 import { isReadable } from '../owned/readable.ts'
 import { Minters, notMinter } from './minters.ts'
 import { checkPut, executePut, queryHistory, queryRecord, versionWrittenBy } from './records.ts'
+import { checkSealing } from './sealed.ts'
 import { checkTransfer, executeMint, executeTransfer, queryAccount } from './transfers.ts'
 
 export const RECORDS_AND_TRANSFERS = 'records-and-transfers'
@@ -46,6 +47,8 @@ export class RecordsAndTransfers implements Application {
 
   check(part: TransactionPart, view: TipView): CheckResult {
     const { sender, action } = part
+    const sealing = checkSealing(part, view)
+    if (!sealing.ok) return sealing
     switch (action.kind) {
       case 'put':
         return checkPut(action, view)

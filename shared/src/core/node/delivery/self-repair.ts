@@ -26,11 +26,14 @@ export function selfRepair(
   const { differing } = results
   if (differing?.ofResultSince === undefined) return 'no'
   if (election.own === null || !couldFollowAgain(state) || !hearsMaster(election, now)) return 'no'
+  // A member adopts no result that none of its own nodes has computed.
+  if ((election.peers.get(election.own.node)?.heartbeat?.height ?? 0) < differing.at && results.damage === null)
+    return 'no'
+  if (wallClock - repairedAt() < ONCE_IN_MS) return 'no'
+  // The node's own hashes show that its disk is at fault, and no program.
+  if (results.damage !== null) return 'now'
   // Alone, a member's certificate is only the word of its master.
   if (votersNow(state).every((voter) => voter === config.election.cluster)) return 'no'
-  // A member adopts no result that none of its own nodes has computed.
-  if ((election.peers.get(election.own.node)?.heartbeat?.height ?? 0) < differing.at) return 'no'
   if ([...election.peers.keys()].some((node) => holdsOnly(state, node, now))) return 'no'
-  if (wallClock - repairedAt() < ONCE_IN_MS) return 'no'
   return now - differing.ofResultSince < WAIT_MS ? 'soon' : 'now'
 }

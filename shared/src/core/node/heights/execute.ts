@@ -10,6 +10,7 @@ import { encodeCertificate } from '../../chain/codec/certificate.ts'
 import { executingBlock } from '../../chain/execution/execute-block.ts'
 import { nextApplication } from '../../chain/execution/module-votes.ts'
 import { isBeyondRules } from '../../chain/execution/rules-votes.ts'
+import { isStateDamage } from '../../chain/state/checked-state.ts'
 import type { Block, SignedTransaction } from '../../chain/types.ts'
 import { type CurrentStep, later, setHeights } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
@@ -21,6 +22,7 @@ import { readAgain } from '../log/on-disk.ts'
 import { markResync } from '../log/resync.ts'
 import { dropNamed } from '../peers/superseded.ts'
 import { recoveryAdvanced } from '../recovery/recovery.ts'
+import { noteDamage } from '../results/damage.ts'
 import { noteDiffering, sayResult } from '../results/results.ts'
 import { tipHeight } from '../state.ts'
 import { standingNow } from '../voters.ts'
@@ -34,6 +36,8 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   if (step.state.heights.paused?.kind === 'executing') return
   const application = nextApplication(step.state.chain, step.context)
   if (isBeyondRules(step.state.chain) || application === null) return
+  // The state that replaces a damaged one must be a later one.
+  if (step.state.results.damage !== null && step.state.results.differing !== null) return
   readAgain(step)
   const height = (tipHeight(step.state) + 1) as Height
   const decided = step.state.log.decided.get(height)
@@ -81,8 +85,8 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
       steps: executingBlock(chain, given, { hash, reader, application }),
     }
   }
-  const done = runSlice(step, begun?.certificate === decided.certificate ? begun : begin())
-  if (done === PAUSED) return
+  const done = unlessDamaged(step, () => runSlice(step, begun?.certificate === decided.certificate ? begun : begin()))
+  if (done === PAUSED || done === null) return
   step.write.push(...done.writes)
   learnFrom(step, block)
   noteExecuted(step, block)
@@ -109,6 +113,16 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
   catchUpAfterBlock(step)
   if (step.state.log.decided.has(height + 1) || step.state.log.onDisk !== null) later(step, { kind: 'execute' })
   else fillGap(step)
+}
+
+function unlessDamaged<Done>(step: CurrentStep, execute: () => Done): Done | null {
+  try {
+    return execute()
+  } catch (error) {
+    if (!isStateDamage(error)) throw error
+    noteDamage(step, error.message)
+    return null
+  }
 }
 
 /** MB20, MB22: this cluster may have another standing at the next height than at the executed one. */

@@ -18,6 +18,8 @@ export interface ResultsState {
     readonly told: Height
     readonly ofResultSince?: Instant | undefined
   } | null
+  /** HI3: what was found damaged in the stored state. */
+  readonly damage: string | null
   /** RC5: those that the driver has verified. */
   readonly continuations: readonly Continuation[]
   /** RC5: the first height at which this node has a block that the network has given up. Only a rebuild ends it. Null: none is known. */
@@ -36,6 +38,7 @@ export interface ResultsState {
 export function blankResults(now: Instant): ResultsState {
   return {
     differing: null,
+    damage: null,
     continuations: [],
     givenUpFrom: null,
     masterResult: null,

@@ -1,0 +1,58 @@
+/** HI3: an admission that gives a client its outcome, a refusal or an earlier receipt, rests on no damaged data. Other admissions are checked with their block. */
+
+import type { Height } from '@baton/shared/base/ids'
+import { finish } from '@baton/shared/base/long-work'
+import type { HashFunction } from '@baton/shared/base/step'
+import type { Application } from '@baton/shared/core/chain/application'
+import { type Admission, admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { checkedState } from '@baton/shared/core/chain/state/checked-state'
+import { isLacking } from '@baton/shared/core/chain/state/first-block'
+import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import type { NodeState } from '@baton/shared/core/node/state'
+
+export interface AdmissionPorts {
+  readonly state: () => NodeState
+  readonly reader: ChainReader
+  /** That of the next block, so it is read for each use. */
+  readonly application: Application
+  readonly hash: HashFunction
+  /** Gets the error of a check, before it is thrown. */
+  readonly readFailed?: (error: unknown) => void
+}
+
+/** The receipts of the last blocks that this process has executed need no check. After a switch, clients ask for those. */
+const RECENT_BLOCKS = 64
+
+/** The function throws BatonError STORAGE_DAMAGED. */
+export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransaction) => Admission {
+  const { hash, state, reader } = ports
+  const firstTip = reader.tip()
+  let lastChecked: Height | null = null
+  return (signed) => {
+    const { chain } = state()
+    const keys: string[] = []
+    const noting = {
+      transaction: reader.transaction.bind(reader),
+      stateValue(key: string) {
+        keys.push(key)
+        return reader.stateValue(key)
+      },
+    }
+    try {
+      const admission = admitTransaction(hash, chain, signed, noting, ports.application)
+      if (!admission.ok) for (const key of keys) checkedState(hash, chain.tree, reader).stateValue(key)
+      if (!admission.ok || admission.kind !== 'executed') return admission
+      const { height } = reader.transaction(signed.id)!
+      if (height > Math.max(firstTip, chain.tip.height - RECENT_BLOCKS) && height === admission.receipt.height)
+        return admission
+      if (height !== lastChecked && !isLacking(reader, height)) finish(checkStoredBlock(hash, reader, height))
+      lastChecked = height
+      return admission
+    } catch (error) {
+      ports.readFailed?.(error)
+      throw error
+    }
+  }
+}
