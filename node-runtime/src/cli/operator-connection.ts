@@ -5,12 +5,11 @@ import type { OperatorToken } from '@baton/shared/formats/statements/types'
 import { peekStatement } from '@baton/shared/trust/statements'
 import { apiCredentials, arbiterTrust } from '../client/api-credentials.ts'
 import { AuthorityClient } from '../client/authority-client.ts'
-import { commandContext } from '../client/command-context.ts'
+import { commandContext, isOwnArbiter } from '../client/command-context.ts'
 import { reasonOf } from '../platform/files/file-error.ts'
 import { authorityUrlOf } from '../platform/http/authority-url.ts'
 import { printWarning } from '../platform/program/command-io.ts'
 import { readText } from '../platform/text/read-text.ts'
-import { loadGenesis } from './genesis-option.ts'
 import type { OperatorOptions } from './options.ts'
 import { tokenWarning } from './token-warning.ts'
 
@@ -51,16 +50,12 @@ export async function connected<Result>(
   return work(connection).finally(() => connection.client.close())
 }
 
-/**
- * Undefined if nothing names a control plane. That of the context gets no token of a cluster that is its own arbiter: it could use the token there.
- */
+/** Undefined if nothing names a control plane that may get the token. */
 export function namedAuthorityUrl({ authorityUrl }: Named, held?: HeldToken): string | undefined {
   const named = authorityUrl ?? (process.env.BATON_AUTHORITY_URL || undefined)
-  if (named !== undefined) return named
-  const { authorityUrl: ofContext, genesisFile } = commandContext()
-  if (ofContext === undefined || genesisFile === undefined || held === undefined) return ofContext
-  const entry = loadGenesis(genesisFile).clusters.find(({ cluster }) => cluster === held.operator.cluster)
-  return entry?.arbiter === undefined ? ofContext : undefined
+  return (
+    named ?? (held !== undefined && isOwnArbiter(held.operator.cluster) ? undefined : commandContext().authorityUrl)
+  )
 }
 
 /** MJ1: without a control plane, the first node of the token's cluster that answers. @throws BatonError BAD_REQUEST, UNREACHABLE */

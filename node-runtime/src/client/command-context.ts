@@ -1,10 +1,12 @@
 /** ID13: what a command knows without options and variables: the context in use, and the nodes of this host. */
+
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { readText } from '../platform/text/read-text.ts'
 import type { Context } from '../setup/config/context.ts'
 import { contextFiles, NODE_CONTEXT_FILE, readContextFiles } from '../setup/config/context-file.ts'
+import { readGenesis } from '../setup/config/genesis-file.ts'
 import { type OwnNode, ownNodes } from '../setup/config/own-node.ts'
 import type { ClusterAccess } from './connections.ts'
 
@@ -82,4 +84,10 @@ function orUndefined<Value>(read: () => Value): Value | undefined {
   } catch {
     return undefined
   }
+}
+
+/** MJ1: a control plane gets no operator token of such a cluster unless the user names it, because it could use the token at the nodes. */
+export function isOwnArbiter(cluster: string, { genesisFile }: CommandContext = commandContext()): boolean {
+  const read = genesisFile === undefined ? null : readGenesis(genesisFile)
+  return read?.ok === true && read.value.clusters.some((one) => one.cluster === cluster && one.arbiter !== undefined)
 }

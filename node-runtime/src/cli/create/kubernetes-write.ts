@@ -17,6 +17,8 @@ import { printJson, printLines } from '../../platform/program/command-io.ts'
 import { VERSION } from '../../platform/program/version.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
+import { apiIssuer } from '../../setup/identity/api-certificate.ts'
+import { readKeyFile } from '../../setup/identity/key-file.ts'
 import type { Options } from './commands.ts'
 
 type WriteOptions = Options['kubernetes']['write']
@@ -34,7 +36,7 @@ const FORMS = {
 } as const
 
 /** @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
-export function write(folders: readonly string[], options: WriteOptions): void {
+export async function write(folders: readonly string[], options: WriteOptions): Promise<void> {
   const { out, storageClass, authorityCa } = options
   const namespace = checkNamespace(options.namespace)
   const isNode = (folder: string) => existsSync(join(folder, CONFIG_FILE))
@@ -57,6 +59,11 @@ export function write(folders: readonly string[], options: WriteOptions): void {
   }
   const apiServers = (options.apiServer ?? []).map((cidr) => checked('--api-server', cidr, 'cidr'))
   const { files, notes } = manifestFiles({ nodes, sizes: sizesOf(nodes, options), controlPlane, placement, apiServers })
+  const issuers = await Promise.all(
+    nodes.map(async ({ node, keyFile }) => apiIssuer(node, await readKeyFile(keyFile, () => true))),
+  )
+  if (issuers.length > 0)
+    files.push({ path: 'monitoring/api-ca.pem', content: issuers.map((one) => `${one.toString('pem')}\n`).join('') })
   writeNewFiles(out, files)
   if (options.json === true) {
     printJson({ folder: out, files: files.map(({ path }) => path), notes })

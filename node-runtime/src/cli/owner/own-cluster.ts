@@ -1,4 +1,5 @@
 /** What an owner's key implies: its cluster, and the right to read the registry (ID11). */
+
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { BatonError } from '@baton/shared/base/errors'
@@ -7,7 +8,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import { apiCredentials, arbiterTrust } from '../../client/api-credentials.ts'
-import { commandContext } from '../../client/command-context.ts'
+import { commandContext, isOwnArbiter } from '../../client/command-context.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { refusePlainToken } from '../../platform/http/plain-http.ts'
 import { signAccessToken } from '../../setup/identity/access-token.ts'
@@ -55,7 +56,9 @@ export function registryReader(named: string, genesis: Genesis, options: ReaderO
     return new IdentityClient(url, genesis.network, { ...trust, sign })
   }
   const sign = async () => {
-    const [held] = operatorTokens(options.token === undefined ? undefined : [options.token])
+    const held = operatorTokens(options.token === undefined ? undefined : [options.token]).find(
+      ({ operator }) => operator.role === 'viewer' || options.token !== undefined || !isOwnArbiter(operator.cluster),
+    )
     const token = held?.text ?? commandContext().clusters.find((one) => one.registryToken)?.registryToken
     if (token !== undefined) refusePlainToken(url)
     else {

@@ -11,6 +11,7 @@ import { newAuthorityUrlOf } from '../../platform/http/authority-url.ts'
 import { printJson, printLines } from '../../platform/program/command-io.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import { locateKeys } from '../../setup/config/lines.ts'
+import { ownNodes } from '../../setup/config/own-node.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
 import type { Options } from './commands.ts'
 
@@ -21,6 +22,7 @@ export async function configSecure(named: string, { authorityUrl, json }: Option
   const loaded = loadConfig(named)
   if (!loaded.ok) throw loaded.error
   const { node, file, api, keyFile } = loaded.value
+  const [before] = ownNodes([file])
   const lacksTokens = (api.files.tokens ?? api.files.clientAuthority) === undefined
   const settings: readonly Setting[] = [
     ...(lacksTokens ? [['api', 'tokens', TOKENS_FILE.path] as const] : []),
@@ -35,10 +37,12 @@ export async function configSecure(named: string, { authorityUrl, json }: Option
   if (json) return printJson({ file, node, changed })
   if (changed.length === 0)
     return printLines(`The API of ${node} has TLS and asks its clients already: nothing was changed.`)
+  // Until its restart, the node speaks plain HTTP.
+  const running = before?.tlsFile === null ? ` --url http://${before.url}` : ''
   printLines(
     `${changed.join(', ')} set in ${file}. From its next start, ${node} answers only over TLS, and only clients with a token.`,
     'Programs and operators get a context from the owner: baton operator create --role client. Probes of a load balancer need https.',
-    'Next: baton can-stop --wait 5m && systemctl restart baton',
+    `Next: baton can-stop${running} --wait 5m && systemctl restart baton`,
   )
 }
 

@@ -95,6 +95,10 @@ const listed = z
   .default([])
 const listedSchema = z.object({ masters: listed, former: listed, running })
 const registrySchema = z.object({ policy: z.int(), running })
+/** A control plane before 0.7.0, which is checked before its upgrade, shows its registries to everybody. */
+const publicRegistrySchema = z
+  .object({ state: z.object({ policy: z.int().optional() }).nullish(), running })
+  .transform(({ state, ...rest }) => ({ ...rest, policy: state?.policy ?? 0 }))
 
 /** Each registry is an object of its own, and so is the directory, which names newcomers and former members. */
 async function objects(
@@ -113,7 +117,10 @@ async function objects(
   const waiting = [...clusters]
   const worker = async () => {
     for (let cluster = waiting.pop(); cluster !== undefined; cluster = waiting.pop()) {
-      const answer = await asked(http.ask(registrySchema, `${base}/clusters/${cluster}/health`))
+      const path = `${base}/clusters/${cluster}`
+      let answer = await asked(http.ask(registrySchema, `${path}/health`))
+      if (answer instanceof BatonError && answer.code === 'NOT_FOUND')
+        answer = await asked(http.ask(publicRegistrySchema, path))
       const problem = problemOf(answer, health)
       if (problem !== null) wrong.push(`${cluster}: ${problem}`)
       if (answer instanceof BatonError || answer.policy === 0) unchanged.add(cluster)

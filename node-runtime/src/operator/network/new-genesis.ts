@@ -75,10 +75,10 @@ export function newGenesis(
     application: terms.application?.name ?? RECORDS_AND_TRANSFERS,
     ...(terms.application === undefined ? {} : { module: terms.application.module }),
     ...(rules === 1 ? {} : { rules }),
+    ...(settings === undefined ? {} : { settings }),
     heartbeatBlockMs: terms.heartbeatBlockMs ?? 10_000,
     ...(terms.preferredSite === undefined ? {} : { preferredSite: terms.preferredSite as SiteId }),
     ...(terms.audit === undefined ? {} : { audit: terms.audit }),
-    ...(settings === undefined ? {} : { settings }),
     clusters: clusters.map(genesisCluster),
   }
   const checked = parseGenesis(genesisText(genesis))

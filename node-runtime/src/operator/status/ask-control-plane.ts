@@ -6,7 +6,7 @@ import { peekStatement } from '@baton/shared/trust/statements'
 import * as z from 'zod'
 import { apiCredentials, arbiterTrust } from '../../client/api-credentials.ts'
 import { BatonClient, type BatonClientOptions } from '../../client/baton-client.ts'
-import { commandContext } from '../../client/command-context.ts'
+import { commandContext, isOwnArbiter } from '../../client/command-context.ts'
 import { AuthorityHttp } from '../../platform/http/authority-http.ts'
 import { inert } from '../../platform/text/inert.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -40,7 +40,7 @@ async function overviewAt(url: string): Promise<Overview | null> {
   const file = process.env.BATON_OPERATOR_TOKEN_FILE
   const token = file ? readText(file).trim() : commandContext().clusters.find((one) => one.operatorToken)?.operatorToken
   const read = peekStatement('operatorToken', token ?? '')
-  if (!read.ok) return null
+  if (!read.ok || isOwnArbiter(read.payload.cluster)) return null
   const http = new AuthorityHttp(url, { token, answerMs: SEARCH_MS, ...arbiterTrust(url, apiCredentials()) })
   return inert(await http.ask(overviewSchema, `/v1/networks/${read.payload.network}/overview`))
 }

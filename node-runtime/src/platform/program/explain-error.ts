@@ -125,9 +125,8 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
     remedy: 'retry in a second or ask another node; send bulk reads to a node that is not master',
   },
   UNAUTHENTICATED: {
-    why: 'the request has no valid credential. The control plane needs a token that the owner of the cluster has signed, a node one that its operator has listed',
-    remedy:
-      'ask the owner for a token (`baton operator create`), and name its file in --token or $BATON_OPERATOR_TOKEN_FILE',
+    why: 'the request has no valid credential. Nodes and the control plane need a token that the owner of the cluster has signed',
+    remedy: 'ask the owner for a context (`baton operator create`), and name its file in $BATON_CONTEXT',
   },
   FORBIDDEN: {
     why: 'the caller is not allowed to do this',
