@@ -665,7 +665,7 @@ const TABLE = {
     meaning:
       'The node had a wrong result or a damaged state, and has [repaired itself](../shared/RULES.md#gu8-a-node-repairs-one-wrong-result). Its old database is kept as evidence.',
     remedy:
-      'Check the memory and the program of that host. The message says whether the folder may be deleted, or may have [a last copy](storage/copies.md).',
+      'Check the disk, the memory and the program of that host. The message says whether the folder may be deleted, or may have [a last copy](storage/copies.md).',
   },
   'differs-from-master': {
     ...FAULT,

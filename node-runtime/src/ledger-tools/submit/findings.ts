@@ -9,7 +9,7 @@ import { type InputOptions, readLines } from '../input/lines.ts'
 import { shortDigest } from '../input/table/key-doubts.ts'
 import { Survey } from '../input/table/survey.ts'
 import { decimalsFrom } from './input.ts'
-import { actionsIn } from './line-digest.ts'
+import { actionsIn, proposedIn } from './line-digest.ts'
 import { Listed } from './listed.ts'
 import { PaymentChecks } from './payment-checks.ts'
 import { type LineContent, readLine } from './prepare-line.ts'
@@ -90,7 +90,7 @@ export async function examine(
     if (found.first.length < SHOWN) found.first.push(sample)
     else found.last = sample
     for (const action of actionsIn(content.value)) {
-      const puts = (action.kind === 'propose' ? action.actions : [action]).filter(({ kind }) => kind === 'put')
+      const puts = proposedIn(action).filter(({ kind }) => kind === 'put')
       found.records.all += puts.length
       found.records.sealed += puts.filter(isToSeal).length
       repeats.add(action, line.number)

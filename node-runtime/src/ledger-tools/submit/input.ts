@@ -21,7 +21,7 @@ const LEFT_OUT_TOLD = 20
 
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
 export function inputOf(options: ReadingOptions): InputOptions {
-  const { encoding, headerLine, sheet, skip, trim, json } = options
+  const { encoding, accept, total, headerLine, sheet, skip, trim, json } = options
   let leftOut = 0
   const onLeftOut = (line: number, what: string): void => {
     leftOut += 1
@@ -34,9 +34,7 @@ export function inputOf(options: ReadingOptions): InputOptions {
     (({ line, isHidden }) => skip.some((each) => (each === 'hidden' ? isHidden : line >= each.from && line <= each.to)))
   const named = options.sealFor?.flatMap((names) => names.split(',').map((name) => name.trim()))
   const sealFor = named && checked(readerNames, named, '--seal-for')
-  // A total that fits shows that nothing is cut off.
-  const accept = [...(options.accept ?? []), ...(options.total === undefined ? [] : (['cut'] as const))]
-  return { encoding, accept, headerLine, sheet, skips, trim, sealFor, onLeftOut, mapping: mappingOf(options) }
+  return { encoding, accept, total, headerLine, sheet, skips, trim, sealFor, onLeftOut, mapping: mappingOf(options) }
 }
 
 /** A digest of what decides the action of a row, beside its cells. Null for JSON. */

@@ -35,7 +35,12 @@ export function actionsIn(content: LineContent): readonly AnyAction[] {
 
 /** Whether the action moves money, or proposes to. */
 export function isPayment(action: AnyAction): boolean {
-  return action.kind === 'propose' ? action.actions.some(isPayment) : PAYMENTS.has(action.kind)
+  return proposedIn(action).some(({ kind }) => PAYMENTS.has(kind))
+}
+
+/** The actions of a proposal, or else the action itself. */
+export function proposedIn(action: AnyAction): readonly AnyAction[] {
+  return action.kind === 'propose' ? action.actions : [action]
 }
 
 export function paysWithoutReference(signed: Uint8Array): boolean {

@@ -9,9 +9,10 @@ import { inBatches } from '../../platform/at-once.ts'
 import { inDecimals } from '../../platform/text/in-decimals.ts'
 import { doubted } from '../input/doubt.ts'
 import type { InputLine } from '../input/input-line.ts'
+import { nameOf } from '../input/input-line.ts'
 import type { InputOptions } from '../input/lines.ts'
 import { inMinorUnits } from '../input/table/format.ts'
-import { actionsIn, isPayment } from './line-digest.ts'
+import { actionsIn, isPayment, proposedIn } from './line-digest.ts'
 import type { LineContent } from './prepare-line.ts'
 import type { ReadingOptions } from './reading-options.ts'
 import { formatCount } from './tally.ts'
@@ -36,6 +37,7 @@ export class PaymentChecks {
   #unasked: string[] = []
   #unreferenced: { readonly first: InputLine; count: number } | null = null
   #last: { readonly line: InputLine; readonly content: Result<LineContent> } | null = null
+  #firstWrong: string | null = null
   #lines = 0
 
   constructor(options: ReadingOptions, input: InputOptions, client: Pick<BatonClient, 'query'> | null) {
@@ -48,10 +50,11 @@ export class PaymentChecks {
   take(line: InputLine, content: Result<LineContent>): void {
     this.#lines += 1
     this.#last = { line, content }
-    if (!content.ok) return
-    const actions = actionsIn(content.value).flatMap((one): readonly AnyAction[] =>
-      one.kind === 'propose' ? one.actions : [one],
-    )
+    if (!content.ok) {
+      this.#firstWrong ??= `${nameOf(line)} is wrong: ${content.why}`
+      return
+    }
+    const actions = actionsIn(content.value).flatMap(proposedIn)
     for (const action of actions) {
       if (action.kind === 'admit') this.#receivers.set(action.key, null)
       if ('amount' in action) this.#addUp(action.kind, 'asset' in action ? (action.asset ?? null) : null, action.amount)
@@ -72,7 +75,7 @@ export class PaymentChecks {
     if (this.#unreferenced !== null) {
       const { first, count } = this.#unreferenced
       const which = count === 1 ? 'the payment has' : `it and ${formatCount(count - 1)} more payments have`
-      const wrong = `${which} no reference, so the ledger cannot tell a repeat: add "reference", such as the number of the invoice (or --no-references)`
+      const wrong = `${which} no reference, so the ledger cannot tell a repeat: ${first.text.includes('"mint"') ? 'mint can have none, so give --no-references' : 'add "reference", such as the number of the invoice (or --no-references, as before version 3 of the ledger rules)'}`
       return [{ ...first, wrong, isNeeded: true }]
     }
     const asked = this.#unasked.splice(0).flatMap((key) => this.#receivers.get(key) ?? [])
@@ -106,7 +109,7 @@ export class PaymentChecks {
         ? null
         : `--count is ${count}, but the file has ${has} ${payments ? 'payments' : 'lines'}`
     for (const why of [other, total === undefined ? null : await this.#otherTotal(total)])
-      if (why !== null) found.push({ ...line, wrong: `${why}: ask for the whole list again` })
+      if (why !== null) found.push({ ...line, wrong: `${why}: ${this.#firstWrong ?? 'ask for the whole list again'}` })
     return found
   }
 

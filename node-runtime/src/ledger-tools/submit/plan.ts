@@ -5,7 +5,7 @@ import { isToSeal, sealsIn } from '../../client/action.ts'
 import type { InputLine } from '../input/input-line.ts'
 import { shortDigest } from '../input/table/key-doubts.ts'
 import { Counts } from './counts.ts'
-import { actionsIn, digestOf, isPayment, plainReferences, withoutReferences } from './line-digest.ts'
+import { actionsIn, digestOf, isPayment, plainReferences, proposedIn, withoutReferences } from './line-digest.ts'
 import { Listed } from './listed.ts'
 import type { PaymentChecks } from './payment-checks.ts'
 import { readLine } from './prepare-line.ts'
@@ -69,7 +69,8 @@ export async function planOf(
     const [first] = actions
     if (first !== undefined) unsigned ??= line
     for (const reader of sealsIn(actions).flatMap((one) => one.readers)) readers.add(reader)
-    for (const one of actions) if (one.kind === 'put' && !isToSeal(one)) plain = [plain[0] ?? one.key, one.key]
+    for (const one of actions.flatMap(proposedIn))
+      if (one.kind === 'put' && one.value !== '' && !isToSeal(one)) plain = [plain[0] ?? one.key, one.key]
     if (!actions.some(isPayment)) continue
     const references = plainReferences(actions)
     if (references.length === 0) payments.add(digest)

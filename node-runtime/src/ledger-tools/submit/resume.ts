@@ -108,10 +108,10 @@ interface Begun {
 async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
   const { file, client, plan, terminal } = resuming
   const progress = await withoutGivenUp(await open(resuming, locked), resuming)
+  if (progress.isSealed && !resuming.isSealed && plan?.plain.length !== 0)
+    throw notSealed(`${progress.file} shows that the records of ${file} were sealed`)
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
-  if (progress.isSealed && plan.plain.length > 0)
-    throw notSealed(`${progress.file} shows that the records of ${file} were sealed`)
   await confirmChanged({ plan, terminal, canExecute }, progress, resuming.reading ?? null)
   const signers = await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }

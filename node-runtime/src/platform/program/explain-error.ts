@@ -168,7 +168,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
   STORAGE_DAMAGED: {
     why: 'the stored data is damaged, and cannot be relied on',
     remedy:
-      'stop the node, run `baton rebuild --config FILE`, and start the node: it fetches everything from its peers',
+      'ask another node: a running node repairs its state and its blocks. If it has stopped, run `baton rebuild --config FILE`, and start it: it fetches everything from its peers',
   },
   NOT_MASTER: {
     why: 'this needs the master of a present member, and the node cannot reach one in its cluster',
@@ -184,7 +184,8 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>
   },
   STALE: {
     why: 'no node that was asked can know the present state of the chain',
-    remedy: 'ask another node, or look for the cause with `baton status`. --allow-stale gives the old answer',
+    remedy:
+      'ask another node, or look for the cause with `baton status`. A command that only reads gives the old answer with --allow-stale',
   },
   NOT_HELD: {
     why: 'the outcome is not confirmed yet, so it is unknown',

@@ -22,6 +22,8 @@ export interface TableOptions {
   /** Is told about the input. */
   readonly survey?: Survey
   readonly accept?: readonly DoubtKind[] | undefined
+  /** The control total, which shows an amount that is cut off. */
+  readonly total?: string | undefined
   /** The line with the names of the columns; 0 when there is none. */
   readonly headerLine?: number | undefined
   /** The name of a sheet of a workbook. */
@@ -186,8 +188,13 @@ export class Table {
     const hasDecimals =
       format?.kind === 'number' && mark === format.point && decimals.length >= (amount?.decimals ?? declared ?? 2)
     const isAmount = amount !== null && at === this.#layout.columns.find(amount.column)
-    if (isAmount ? hasDecimals || !/[\d.,]$/.test(cell) : cell.length >= (this.#above[at]?.length ?? 0)) return
-    const why = `the file ends with ${quoted(cell)} and no line end, so it may be cut off: if it is whole, add a line end, or give --total`
+    if (
+      isAmount
+        ? hasDecimals || this.#options.total !== undefined || !/[\d.,]$/.test(cell)
+        : cell.length >= (this.#above[at]?.length ?? 0)
+    )
+      return
+    const why = `the file ends with ${quoted(cell)} and no line end, so it may be cut off: if it is whole, add a line end${isAmount ? ', or give --total' : ''}`
     yield { kind: 'cut', why }
   }
 

@@ -86,3 +86,10 @@ export function decidedElsewhere(state: NodeState): Height {
   known.sort((a, b) => b - a)
   return (known[faultsTolerated(voters.length)] ?? 0) as Height
 }
+
+/** HI3: `delivery/self-repair.ts` draws the consequences. */
+export function noteDamage(step: CurrentStep, why: string): void {
+  if (step.state.results.damage !== null) return
+  setResults(step, { damage: why })
+  step.events.push({ kind: 'state-damaged', why })
+}
