@@ -47,7 +47,7 @@ export function isFolderLocked(folder: string): boolean {
 
 /** Does `work` only if no process holds the lock, and keeps others out meanwhile. It does not enter this process as the holder, so it works on a full disk. */
 export function whileLocked(folder: string, work: () => void): Attempt {
-  if (!existsSync(join(folder, LOCK_FILE)) && hasOpenDatabase(folder)) return 'in-use'
+  if (hasOpenDatabase(folder)) return 'in-use'
   const attempt = tryLocked(folder, work)
   if (attempt !== 'damaged') return attempt
   repair(folder)

@@ -7,6 +7,8 @@ export interface LeafChange {
   readonly keyHash: Uint8Array
   /** Null removes the key. */
   readonly valueHash: Hash | null
+  /** HI3: the entry as the block has read it, which the leaf must confirm. */
+  readonly read?: { readonly key: string; readonly hash: Hash | null } | undefined
 }
 
 /** Writes derived from decided blocks. They are committed with the next promise and need no fsync of their own. */

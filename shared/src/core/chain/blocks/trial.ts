@@ -152,6 +152,10 @@ export class Trial {
     return this.#taken.slice(0, differs === -1 ? undefined : differs).map(({ run }) => run)
   }
 
+  reads(): ReadonlyMap<string, Uint8Array | null> {
+    return this.#state.reads()
+  }
+
   #run(signed: SignedTransaction, context: ExecutionContext, workLimit: number, purpose: Purpose): Objection | Run {
     const run =
       this.#bound === undefined

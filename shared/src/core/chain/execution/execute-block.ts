@@ -22,7 +22,7 @@ import { changingState, findBucket, hashKey, openedAt, stateRoot } from '../stat
 import { writeRoots, writeTokens } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
-import { type Block, memberActionOf, type Receipt, type SignedTransaction, SYSTEM_PREFIX } from '../types.ts'
+import { type Block, memberActionOf, type Receipt, type SignedTransaction } from '../types.ts'
 import { BlockState } from './block-state.ts'
 import { earlierRecords } from './earlier-records.ts'
 import { checkedExecution, type Execution, executeTransaction, type Run } from './execute-transaction.ts'
@@ -44,6 +44,8 @@ export interface DecidedBlock {
   readonly certificate: Uint8Array
   /** From `Trial.runsOf`. */
   readonly tried?: readonly (Run | null)[]
+  /** What that trial has read of the stored state. */
+  readonly triedReads?: Entries | undefined
 }
 
 export interface ExecuteContext {
@@ -135,8 +137,9 @@ export function* executingBlock(
   const receiptsRoot = merkleRoot(hash, executions.encoded)
   const opened = openedAt(chain.tree, beginOf(chain.votes, 4), header.height)
   const rows = checkedRows(hash, reader)
-  const kept = yield* checkReads(hash, chain, state, rows)
-  const buckets = yield* changingState(hash, chain.tree, changes, kept, opened)
+  const reads = decided.triedReads === undefined ? state.reads() : new Map([...decided.triedReads, ...state.reads()])
+  yield* checkReads(hash, chain, reads, changes, rows)
+  const buckets = yield* changingState(hash, chain.tree, changes, rows, opened, reads)
   const parts: ResultParts = {
     previous: chain.tip.result,
     state: stateRoot(chain.tree),
@@ -167,27 +170,25 @@ export function* executingBlock(
 }
 
 /**
- * HI3: no result rests on a damaged entry. A transaction also asks for many entries that do not exist, and that it leaves so: those are left to the scan.
- * @returns the rows, without a second read of those that were checked
+ * HI3: no result rests on a damaged entry. Those that the block changes are checked with their change. A transaction also asks for many entries that do
+ * not exist, and that it leaves so: those are left to the scan.
  */
 function* checkReads(
   hash: HashFunction,
   { tree }: ChainState,
-  state: BlockState,
+  reads: Entries,
+  changes: Entries,
   rows: RowReader,
-): LongWork<RowReader> {
-  const known = new Map<number, Uint8Array | null>()
-  const kept: RowReader = {
-    bucketLeaves: (row, expected) => known.get(row) ?? known.set(row, rows.bucketLeaves(row, expected)).get(row)!,
-  }
-  for (const [key, value] of state.reads()) {
-    if (key.startsWith(SYSTEM_PREFIX) || (value === null && !state.changes().has(key))) continue
+): LongWork<void> {
+  for (const [key, value] of reads) {
+    if (value === null || changes.has(key)) continue
     const keyHash = hashKey(hash, key)
-    checkEntry(hash, key, value, valueHashIn(findBucket(tree, kept, keyHash).leaves, keyHash))
+    checkEntry(hash, key, value, valueHashIn(findBucket(tree, rows, keyHash).leaves, keyHash))
     yield
   }
-  return kept
 }
+
+type Entries = ReadonlyMap<string, Uint8Array | null>
 
 /** @param joining entries that were stored, and not yet in the tree */
 function* valuesBefore(

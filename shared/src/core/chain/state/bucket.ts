@@ -7,6 +7,7 @@ import type { Hash } from '../../../base/ids.ts'
 import { hashIntoSlot, SLOT_BYTES, writeSlot } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { LeafChange } from '../store.ts'
+import { damagedState } from './stored-field.ts'
 
 export const LEAF_BYTES = 2 * SLOT_BYTES
 export const EMPTY_LEAVES = new Uint8Array(0)
@@ -31,7 +32,10 @@ export function changeLeaves(leaves: Uint8Array, changes: readonly LeafChange[])
   const inOrder = changes.length === 1 ? changes : [...changes].sort((a, b) => compareAt(a.keyHash, 0, b.keyHash, 0))
   const places = inOrder.map(({ keyHash }) => findLeaf(leaves, keyHash))
   let size = leaves.length
-  for (const [i, { found }] of places.entries()) {
+  for (const [i, { at, found }] of places.entries()) {
+    const { read } = inOrder[i]!
+    if (read !== undefined && read.hash !== (found ? valueHashAt(leaves, at) : null))
+      throw damagedState(`the entry ${JSON.stringify(read.key)}`)
     if (found === (inOrder[i]!.valueHash === null)) size += found ? -LEAF_BYTES : LEAF_BYTES
   }
   const changed = newBytes(size)
@@ -54,7 +58,11 @@ export function changeLeaves(leaves: Uint8Array, changes: readonly LeafChange[])
 /** Null when the bucket has no such key. */
 export function valueHashIn(leaves: Uint8Array, keyHash: Hash): Hash | null {
   const { at, found } = findLeaf(leaves, hashToBytes(keyHash))
-  return found ? hashFromBytes(leaves.subarray(at + SLOT_BYTES, at + LEAF_BYTES)) : null
+  return found ? valueHashAt(leaves, at) : null
+}
+
+function valueHashAt(leaves: Uint8Array, at: number): Hash {
+  return hashFromBytes(leaves.subarray(at + SLOT_BYTES, at + LEAF_BYTES))
 }
 
 /** The byte offset at which the leaf of `keyHash` is, or would be inserted. */

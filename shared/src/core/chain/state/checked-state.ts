@@ -10,6 +10,7 @@ import { SYSTEM_PREFIX } from '../types.ts'
 import { type RowReader, rowHash } from './branch.ts'
 import { valueHashIn } from './bucket.ts'
 import { findBucket, hashKey, type StateTree } from './state-tree.ts'
+import { damagedState } from './stored-field.ts'
 
 /** Damage that is not that of a stored block, which has a repair of its own. */
 export function isStateDamage(error: unknown): error is BatonError {
@@ -47,10 +48,4 @@ export function checkedState(
       return value
     },
   }
-}
-
-export function damagedState(what: string): BatonError {
-  return new BatonError('STORAGE_DAMAGED', `the stored state is damaged: ${what} does not match its hash`, {
-    remedy: 'ask another node. This one repairs itself, or baton status says what to do; check its disk',
-  })
 }

@@ -2,6 +2,7 @@
  * The hash tree over the application's state. The first bits of a key's hash choose one of a fixed number of rows: buckets, or branches with further rows
  * below them (`branch.ts`). Above these rows is a complete 16-ary tree in one flat array. A block changes each row and each node only once.
  */
+
 import { assert } from '../../../base/assert.ts'
 import { hashFromBytes, hashToBytes } from '../../../base/codec/hash-bytes.ts'
 import type { Hash, Height } from '../../../base/ids.ts'
@@ -9,6 +10,7 @@ import type { LongWork } from '../../../base/long-work.ts'
 import { hashIntoSlot, repeatSlot, SLOT_BYTES, slots, writeSlot } from '../../../base/merkle/hash-slots.ts'
 import type { HashFunction } from '../../../base/step.ts'
 import type { LeafChange } from '../store.ts'
+import { SYSTEM_PREFIX } from '../types.ts'
 import {
   type BucketWrite,
   childRow,
@@ -86,6 +88,7 @@ export function openedAt({ buckets }: StateTree, first: Height | null, height: H
 /**
  * Applies `changes` to the tree, and returns the rows to store. A null value removes the key. The tree changes only after the last pause, so it can be
  * read meanwhile, and the work can be given up.
+ * @param reads the stored values from which the changes follow. One that its leaf contradicts throws STORAGE_DAMAGED
  */
 export function* changingState(
   hash: HashFunction,
@@ -93,6 +96,7 @@ export function* changingState(
   changes: Iterable<readonly [key: string, value: Uint8Array | null]>,
   reader: RowReader,
   opened: Opened,
+  reads?: ReadonlyMap<string, Uint8Array | null>,
 ): LongWork<readonly BucketWrite[]> {
   const touched = new Map<number, LeafChange[]>()
   for (let bucket = opened.before; bucket < opened.after; bucket++) {
@@ -101,7 +105,9 @@ export function* changingState(
   for (const [key, value] of changes) {
     const keyHash = hashKey(hash, key)
     const bucket = bucketOf(tree, keyHash)
-    const change = { keyHash: hashToBytes(keyHash), valueHash: value === null ? null : hash(value) }
+    const before = key.startsWith(SYSTEM_PREFIX) ? undefined : reads?.get(key)
+    const read = before === undefined ? undefined : { key, hash: before && hash(before) }
+    const change = { keyHash: hashToBytes(keyHash), valueHash: value === null ? null : hash(value), read }
     const others = touched.get(bucket)
     if (others === undefined) touched.set(bucket, [change])
     else others.push(change)

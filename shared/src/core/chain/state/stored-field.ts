@@ -34,3 +34,9 @@ export function damagedBlock(height: Height, why: string): BatonError {
     details: { height },
   })
 }
+
+export function damagedState(what: string): BatonError {
+  return new BatonError('STORAGE_DAMAGED', `the stored state is damaged: ${what} does not match its hash`, {
+    remedy: 'ask another node. This one repairs itself, or baton status says what to do; check its disk',
+  })
+}

@@ -32,12 +32,12 @@ export function selfRepair(
   const { differing } = results
   if (differing?.ofResultSince === undefined) return 'no'
   if (election.own === null || !couldFollowAgain(state) || !hearsMaster(election, now)) return 'no'
-  // A member adopts no result that none of its own nodes has computed.
-  if ((election.peers.get(election.own.node)?.heartbeat?.height ?? 0) < differing.at && results.damage === null)
-    return 'no'
   if (wallClock - repairedAt() < ONCE_IN_MS) return 'no'
-  // The node's own hashes show that its disk is at fault, and no program.
-  if (results.damage !== null) return 'now'
+  const masterHeight = election.peers.get(election.own.node)?.heartbeat?.height ?? 0
+  // The node's own hashes show that its disk is at fault, and no program. It needs a later state, and a block that certifies it.
+  if (results.damage !== null) return masterHeight > differing.at ? 'now' : 'soon'
+  // A member adopts no result that none of its own nodes has computed.
+  if (masterHeight < differing.at) return 'no'
   // Alone, a member's certificate is only the word of its master.
   if (votersNow(state).every((voter) => voter === config.election.cluster)) return 'no'
   if ([...election.peers.keys()].some((node) => holdsOnly(state, node, now))) return 'no'
@@ -62,7 +62,7 @@ export function tendDamage(step: CurrentStep): void {
     election.own?.node !== election.config.node &&
     hearsMaster(election, now)
   ) {
-    markResync(step, results.damage, 'chain')
+    markResync(step, 'its state is copied anew after damage', 'chain')
     noteDiffering(step, (tipHeight(step.state) + 1) as Height, 'result')
   }
 }

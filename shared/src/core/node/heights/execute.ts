@@ -77,6 +77,7 @@ export function executeNext(step: CurrentStep, begun?: Executing): void {
       masterships: facts.masterships,
       certificate: encodeCertificate(certificate),
       tried,
+      triedReads: tried.length === 0 ? undefined : heights.trial!.reads(),
     }
     return {
       kind: 'executing',
