@@ -1,8 +1,10 @@
 /** Measures how many lines per second `baton submit` executes: records alone and with others in a transaction, and a table of payments. */
+
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { generateKeyPair, loadKey } from '../../node-runtime/src/client/index.ts'
 import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import { type BenchNetwork, type BenchOptions, withNetwork } from './bench-network.ts'
@@ -33,7 +35,7 @@ export function measureBulk(options: BenchOptions): Promise<BulkFigures> {
     return {
       singlePerSecond: await records(bench, 'single', '--per-transaction', '1'),
       sharedPerSecond: await records(bench, 'shared'),
-      paymentsPerSecond: await payments(bench, 'plain', {}),
+      paymentsPerSecond: await payments(bench, 'plain', {}, '--no-references'),
       referencedPerSecond: await payments(bench, 'referenced', { reference: '{Invoice}' }),
     }
   })
@@ -51,7 +53,7 @@ async function records(bench: BenchNetwork, name: keyof typeof RECORDS, ...optio
 }
 
 /** From the start of the command to its end, because the checks for repeats come before the rate that it prints. */
-async function payments(bench: BenchNetwork, name: string, fields: object): Promise<number> {
+async function payments(bench: BenchNetwork, name: string, fields: object, ...options: string[]): Promise<number> {
   const { network, client, folder } = bench
   const owner = network.files.owners[0]!
   const [asset, amount] = [`${owner.cluster}/${name}`, 100 * PAYMENTS]
@@ -60,15 +62,17 @@ async function payments(bench: BenchNetwork, name: string, fields: object): Prom
     { kind: 'asset', asset, limit: amount },
     { kind: 'issue', asset, to, amount },
   ])
-  const payees = await Promise.all(Array.from({ length: PAYEES }, async () => (await generateKeyPair()).publicKey))
+  const payees = await Promise.all(
+    Array.from({ length: PAYEES }, async () => formatAccount((await generateKeyPair()).publicKey)),
+  )
   const rows = Array.from({ length: PAYMENTS }, (_, at) => `INV-${at};${payees[at % PAYEES]};0,${10 + (at % 89)}`)
   const columns = { Amount: { number: '1.234,56', minorUnits: 2 } }
   writeFileSync(
     join(folder, 'mapping.json'),
-    JSON.stringify({ columns, pay: { to: '{Account}', amount: '{Amount}', asset, ...fields } }),
+    JSON.stringify({ columns, ignore: ['Invoice'], pay: { to: '{Account}', amount: '{Amount}', asset, ...fields } }),
   )
   const began = performance.now()
-  await submit(bench, `${name}.csv`, ['Invoice;Account;Amount', ...rows], ['--mapping', 'mapping.json'])
+  await submit(bench, `${name}.csv`, ['Invoice;Account;Amount', ...rows], ['--mapping', 'mapping.json', ...options])
   return Math.round(PAYMENTS / ((performance.now() - began) / 1_000))
 }
 

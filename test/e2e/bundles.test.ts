@@ -1,6 +1,8 @@
 /** Transactions of format 2 as users send and read them. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
@@ -42,7 +44,7 @@ function submit(key: string, ...actions: readonly object[]): Promise<EndedComman
   files += 1
   const file = at(`${files}.jsonl`)
   writeFileSync(file, actions.map((action) => JSON.stringify(action)).join('\n'))
-  return baton('submit', file, '--key', key, '--url', url, '--json')
+  return baton('submit', file, '--key', key, '--url', url, '--json', '--no-references')
 }
 const resultsOf = ({ output }: EndedCommand) =>
   output
@@ -95,12 +97,14 @@ test('[CLI6, LE15] records of a file share a transaction, and each is read, prov
 })
 
 test('[CLI6, LE16, LE17] assets, signatures and proposals are submitted as lines, and can be queried', async () => {
-  const issued = { issue: { asset: 'c1/eur', to: ann.publicKey, amount: 100 } }
+  const issued = { issue: { asset: 'c1/eur', to: formatAccount(ann.publicKey), amount: 100, reference: 'i' } }
   expect(await submit(ownerKey(), { all: [{ asset: { asset: 'c1/eur', limit: 500 } }, issued] })).toMatchObject({
     status: 0,
   })
   const invoice = { put: { key: 'invoice/1', value: { paid: true }, ifVersion: 0 } }
-  const pay = (amount: number) => ({ pay: { to: bob.publicKey, amount, asset: 'c1/eur' } })
+  const pay = (amount: number) => ({
+    pay: { to: formatAccount(bob.publicKey), amount, asset: 'c1/eur', reference: 'p' },
+  })
   const tooMuch = resultsOf(await submit(at('ann.json'), { all: [invoice, pay(101)] }))
   expect(tooMuch).toMatchObject([{ ok: false }])
   expect((await baton('query', 'record', 'invoice/1', '--url', url)).errors).toContain('there is no record invoice/1')
@@ -129,7 +133,7 @@ test('[CLI6, LE16, LE17] assets, signatures and proposals are submitted as lines
 test('[LE13, LE18] where format 1 is refused, an owner still replaces its minter', async () => {
   expect(await submit(ownerKey(), { set: { setting: 'format-1', value: 0 } })).toMatchObject({ status: 0 })
   expect(await answer('setting', 'format-1')).toBe(0)
-  const refused = resultsOf(await submit(ownerKey(), { mint: { to: ann.publicKey, amount: 1 } }))
+  const refused = resultsOf(await submit(ownerKey(), { mint: { to: formatAccount(ann.publicKey), amount: 1 } }))
   expect(refused).toMatchObject([{ ok: false, message: expect.stringContaining('FORMAT_REFUSED') }])
   const until = (await client.status()).height + 5_000
   const rotate = [

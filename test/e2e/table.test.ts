@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadKey } from '../../node-runtime/src/setup/identity/load-key.ts'
@@ -55,14 +56,17 @@ test('[CLI13] a table from a spreadsheet is submitted and resumed, and its recor
 })
 
 test('[CLI13] transfers of a table that the balance did not cover can be repeated, and no other is made twice', async () => {
-  const [from, to] = [(await loadKey(key)).publicKey, (await generateKeyPair()).publicKey]
+  const [from, to] = [await loadKey(key), await generateKeyPair()].map(({ publicKey }) => formatAccount(publicKey)) as [
+    string,
+    string,
+  ]
   const owner = network.files.owners[0]!.keyFile
   const limit = { kind: 'set', setting: 'units', value: 1_000_000 } as const
   const { bytes } = await signBundle(network.files.genesis, await loadKey(owner), 10_000, limit)
   expect((await network.client().submit(bytes)).receipt).toMatchObject({ ok: true })
   const mint = async (amount: number) => {
     const file = written(`mint-${amount}.jsonl`, JSON.stringify({ mint: { to: from, amount } }))
-    expect(await baton('submit', file, '--key', owner, '--url', url)).toMatchObject({ status: 0 })
+    expect(await baton('submit', file, '--no-references', '--key', owner, '--url', url)).toMatchObject({ status: 0 })
   }
   const mapping = written(
     'transfers.json',
@@ -80,13 +84,14 @@ test('[CLI14] amounts of a workbook are checked against the decimals of their as
   const owner = network.files.owners[0]!.keyFile
   const asset = written('asset.jsonl', '{"asset":{"asset":"c1/eur","limit":1000000,"decimals":2}}')
   expect(await baton('submit', asset, '--key', owner, '--url', url)).toMatchObject({ status: 0 })
-  const to = (await generateKeyPair()).publicKey
+  const to = formatAccount((await generateKeyPair()).publicKey)
   const rows = sheetData(['No', 'To', 'Amount'], ['A-1', to, 1250], ['A-2', to, 80.5], ['Total', '', 1330.5])
   const file = written('issues.xlsx', workbookOf({ sheets: { March: rows } }))
   const issue = (minorUnits: number | string | undefined, ...options: string[]) => {
     const columns = { Amount: { number: '1.234,56', minorUnits } }
     const action = { to: '{To}', amount: '{Amount}', asset: 'c1/eur', reference: '{No}' }
-    return submit(file, written('issues.json', JSON.stringify({ columns, issue: action })), '--key', owner, ...options)
+    const mapping = written('issues.json', JSON.stringify({ columns, issue: action }))
+    return baton('submit', file, '--mapping', mapping, '--key', owner, '--url', url, ...options)
   }
   for (const minorUnits of [undefined, 3]) {
     expect(await issue(minorUnits)).toMatchObject({

@@ -1,6 +1,8 @@
 /** What members and their clients do with the chain: modules, members and payment runs. */
+
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { CONFIG, confirm, voteAt } from './host-operations.ts'
 import type { OperationKind, Scene, Stage } from './kinds.ts'
 import { within } from './process.ts'
@@ -146,7 +148,7 @@ function beginPayroll(scene: Scene): Stage {
   return async () => {
     const [file, to] = [`payroll-${world.nextNumber()}.jsonl`, await clients!.newAccount()]
     const line = (_: unknown, at: number) =>
-      JSON.stringify({ pay: { to, amount: 1, asset: clients!.asset, reference: `${file}/${at}` } })
+      JSON.stringify({ pay: { to: formatAccount(to), amount: 1, asset: clients!.asset, reference: `${file}/${at}` } })
     writeFileSync(world.path(file), Array.from({ length: PAYROLL.lines }, line).join('\n'))
     clients!.payroll = { file, to }
     const interrupt = new AbortController()

@@ -1,6 +1,8 @@
 /** A run of payments without references is resumed after the only node has dropped its blocks. */
+
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { expect, onTestFinished, test } from 'vitest'
 import { generateKeyPair, loadKey } from '../../../node-runtime/src/client/index.ts'
 import { baton } from '../../support/e2e/command.ts'
@@ -29,7 +31,7 @@ test('[CLI7, DG4] each remedy for a payment in a dropped block pays the rest of 
   const submit = (name: string, amounts: readonly number[], ...more: string[]) => {
     writeFileSync(
       join(folder, name),
-      amounts.map((amount) => JSON.stringify({ pay: { to, amount, asset } })).join('\n'),
+      amounts.map((amount) => JSON.stringify({ pay: { to: formatAccount(to), amount, asset } })).join('\n'),
     )
     return baton(
       'submit',
@@ -38,6 +40,7 @@ test('[CLI7, DG4] each remedy for a payment in a dropped block pays the rest of 
       key,
       '--url',
       network.node(NODE).files.apiAddress,
+      '--no-references',
       '--retry-for',
       '3',
       ...more,
@@ -66,6 +69,6 @@ test('[CLI7, DG4] each remedy for a payment in a dropped block pays the rest of 
   const archive = ['--archive', join(folder, 'archive'), '--genesis', genesisFile]
   expect(await submit('a.jsonl', [1, 100], ...archive)).toMatchObject({ status: 0 })
   expect(await submit('b.jsonl', [10, 1_000])).toMatchObject(refusal)
-  expect(await submit('b.jsonl', [1_000])).toMatchObject({ status: 0 })
+  expect(await submit('b.jsonl', [1_000], '--yes')).toMatchObject({ status: 0 })
   expect((await client.query(`balance/${to}/${asset}`)).value).toBe(1_111)
 })

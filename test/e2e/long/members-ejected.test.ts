@@ -32,7 +32,7 @@ test('[API25] the node of a former member says that it cannot know, and clients 
 
   const alone = clientOf('c4-n1')
   const said = async () => {
-    const { stale } = await alone.query('record/invoice/1')
+    const { stale } = await alone.query('record/invoice/1', { allowStale: true })
     expect(stale).toBeDefined()
     return stale
   }
@@ -48,7 +48,7 @@ test('[API25] the node of a former member says that it cannot know, and clients 
     errors: '',
   })
   expect(await command('c4-n1')).toMatchObject({
-    status: 0,
+    status: 75,
     errors: expect.stringContaining('belongs to a former member'),
   })
 }, 240_000)

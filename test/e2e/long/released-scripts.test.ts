@@ -24,16 +24,17 @@ async function createKey(file: string): Promise<string> {
 }
 
 const PROGRAMS = [
-  { name: 'this version', commandIn: async () => batonScript() },
+  { name: 'this version', options: ['--no-references', '--accept', 'receivers'], commandIn: async () => batonScript() },
   ...RELEASES.map((release) => ({
     name: release.version,
+    options: [],
     commandIn: async (folder: string) => (await releasedClient(release, folder)).command,
   })),
 ]
 
 test.each(PROGRAMS)(
   '[LE31] a script for 0.1.0 mints, transfers and writes records with the command of $name',
-  async ({ name, commandIn }) => {
+  async ({ name, options, commandIn }) => {
     const { folder, files } = network
     const command = await commandIn(folder)
     const run = async (...words: string[]) => {
@@ -47,7 +48,7 @@ test.each(PROGRAMS)(
     const submit = (file: string, key: string, ...lines: object[]) => {
       const path = join(folder, `${name} ${file}.jsonl`)
       writeFileSync(path, lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
-      return run('submit', path, '--key', key)
+      return run('submit', path, '--key', key, ...options)
     }
     const key = join(folder, `${name}.json`)
     const publicKey = await createKey(key)

@@ -163,7 +163,7 @@ test('[BK8] the state of the block before does not pass for that of a block with
   await expect(verify(undone)).rejects.toThrow('not what the execution')
 })
 
-test('[BK8] a state that nothing proves is not called valid, and fails unless an earlier version has saved it', {
+test('[BK8] a state that nothing proves is not called valid, also if its backup looks like one of an earlier version', {
   timeout: TIMEOUT_MS,
 }, async () => {
   const stdout = expect.stringMatching(/^partly proven: backup [\s\S]*not checked: THE STATE/)
@@ -173,17 +173,7 @@ test('[BK8] a state that nothing proves is not called valid, and fails unless an
     stderr: expect.stringContaining('lacks the blocks'),
   })
   const earlier = await forged(folders.snapshot, (database) => database.exec('DROP TABLE next_header'))
-  expect(await baton(earlier)).toMatchObject({ status: 0, stdout })
-  expect((await baton(earlier, '--execute')).status).not.toBe(0)
-})
-
-test('[BK8] no backup of a network that has begun with rules 4 passes as one of an earlier version', async () => {
-  const [data, newer] = [fresh(), await signedGenesis(4)]
-  const source = new SignedConsortium(newer, data)
-  await source.decide()
-  source.store.close()
-  const disguised = await forged(await backUp(data), (database) => database.exec('DROP TABLE next_header'))
-  expect(await verify(disguised, { genesis: newer })).toMatchObject({ isEarlierBackup: false })
+  expect(await baton(earlier)).toMatchObject({ status: 76, stdout })
 })
 
 test('[BK8] an execution runs no module of the folder that the chain does not name', async () => {

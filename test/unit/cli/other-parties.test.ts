@@ -170,11 +170,12 @@ describe('blocks of another party', { timeout: 60_000 }, () => {
     expect([status, stderr]).toEqual([76, expect.stringContaining('error PEER_MALFORMED')])
   })
 
-  test('[API25] an export from a former member comes with a warning', async () => {
+  test('[API25] a read from a former member needs --allow-stale, and comes with a warning', async () => {
     const page = JSON.stringify({ blocks: [block(1), block(2)], next: null })
     const address = await serve((_, response) => response.setHeader('x-baton-stale', 'former-member').end(page))
-    const { status, stderr } = await runBaton([...EXPORT, '--url', address])
-    expect([status, stderr]).toEqual([0, expect.stringContaining('belongs to a former member')])
+    const stderr = expect.stringContaining('belongs to a former member')
+    expect(await runBaton(['query', 'record', 'a', '--url', address])).toEqual({ status: 75, stdout: '', stderr })
+    expect(await runBaton([...EXPORT, '--url', address, '--allow-stale'])).toMatchObject({ status: 0, stderr })
   })
 })
 

@@ -5,15 +5,15 @@ import { startLedgerNode } from '../api/ledger-node.ts'
 import { bundle, OWNER, publicKey } from '../ledger/ledger-network.ts'
 import { runBaton } from './run-baton.ts'
 
-test('[CLI2] the balance of an asset that does not exist is 0, with a warning', async () => {
+test('[CLI2] an asset that does not exist has no balance', async () => {
   const node = await startLedgerNode(3)
   onTestFinished(node.stop)
   const { member } = node.read<{ member: string }[]>(`key/${OWNER}`)![0]!
   node.ledger.run(bundle(OWNER, [{ kind: 'asset', asset: `${member}/eur`, limit: 1 }]))
   const balanceOf = (name: string) => runBaton(['query', 'balance', `${OWNER}/${member}/${name}`, '--url', node.url])
   expect(await balanceOf('eur')).toEqual({ status: 0, stdout: '0\n', stderr: '' })
-  const stderr = expect.stringContaining(`no asset "${member}/euro"`)
-  expect(await balanceOf('euro')).toEqual({ status: 0, stdout: '0\n', stderr })
+  const stderr = expect.stringContaining(`NOT_FOUND: there is no asset "${member}/euro"`)
+  expect(await balanceOf('euro')).toEqual({ status: 65, stdout: '', stderr })
 })
 
 test('[CLI14] people get an amount with its decimals and an account in its written form, and programs what they always got', async () => {

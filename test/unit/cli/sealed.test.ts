@@ -3,13 +3,17 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
-import { afterAll, expect, test, vi } from 'vitest'
+import type { Height } from '@baton/shared/base/ids'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { exportChain } from '../../../node-runtime/src/cli/chain/export.ts'
 import { query } from '../../../node-runtime/src/cli/chain/query.ts'
 import { type SubmitOptions, submitFile } from '../../../node-runtime/src/cli/chain/submit.ts'
 import * as baton from '../../../node-runtime/src/client/index.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
+import { startLedgerNode } from '../api/ledger-node.ts'
 import { BUYER, FIRST_DATE, HEIR, type Json, provingNode, SELLER } from '../client/proving-node.ts'
+import { bundle, OWNER } from '../ledger/ledger-network.ts'
+import { runBaton } from './run-baton.ts'
 
 const node = await provingNode()
 const at = (name: string) => join(node.folder, name)
@@ -35,7 +39,7 @@ await node.decide([
   { kind: 'issue', asset, to: SELLER.publicKey, amount: 100 },
 ])
 await node.decide()
-writeFileSync(at('key.json'), await exportPrivateJwk(SELLER))
+writeFileSync(at('key.json'), await exportPrivateJwk(SELLER), { mode: 0o600 })
 for (const [name, pair] of Object.entries({ seller: SELLER, buyer: BUYER })) {
   writeFileSync(at(name), baton.newReadingKey())
   await baton.publishReadingKey(client, pair, await baton.loadReadingKey(at(name)))
@@ -51,9 +55,9 @@ afterAll(async () => {
 function submit(name: string, lines: readonly (string | object)[], more: Partial<SubmitOptions> = {}) {
   writeFileSync(at(name), lines.map((line) => `${typeof line === 'string' ? line : JSON.stringify(line)}\n`).join(''))
   const given = { url: [node.url], genesis: at('genesis.json'), key: at('key.json') }
-  const terminal = { tell() {}, async doubt() {}, confirm: () => Promise.reject(new Error('asked')) }
+  const terminal = { tell() {}, confirm: () => Promise.reject(new Error('asked')) }
   const onSending = () => new AbortController().signal
-  const options = { ...given, concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
+  const options = { ...given, concurrency: 4, perTransaction: 1_000, retryFor: 0, references: true, ...more }
   return submitFile(at(name), options, { client, terminal, onSending })
 }
 
@@ -104,7 +108,7 @@ test('[SE4] each row is sealed for its own readers, once, and its text is in no 
 
 test('[SE4] other readers repeat a record but no payment, and a reference holds without the progress file', async () => {
   const put = (key: string) => ({ put: { key, value: 'confidential' } })
-  const pay = { to: buyer, amount: 10, asset }
+  const pay = { to: buyer, amount: 10, asset, reference: 'r-0' }
   const lines = [put('a'), { all: [put('b'), { pay }] }, { propose: { until: 900, actions: [put('c')] } }]
   expect(await submit('mixed.jsonl', lines, { sealFor: [seller] })).toBe(0)
   expect(await submit('mixed.jsonl', lines, { sealFor: [`${seller},${buyer}`] })).toBe(0)
@@ -120,9 +124,38 @@ test('[SE1] nothing of a file is sent if a reader has no key, or if --seal-for w
   const { height } = await client.status()
   const lines = [seller, heir].map((reader) => ({ seal: { key: reader, value: 'confidential', readers: [reader] } }))
   await expect(submit('unknown.jsonl', lines)).rejects.toMatchObject({ refusal: 'NO_KEY' })
-  const payment = submit('payment.jsonl', [{ pay: { to: buyer, amount: 1, asset } }], { sealFor: [seller] })
+  const payment = submit('payment.jsonl', [{ pay: { to: buyer, amount: 1, asset, reference: 'r-2' } }], {
+    sealFor: [seller],
+  })
   await expect(payment).rejects.toThrow('--seal-for would hide nothing')
   expect(await submit('misplaced.jsonl', [{ put: lines[0]!.seal }])).toBe(65)
   expect((await client.status()).height).toBe(height)
   expect(printed.stderr).not.toContain('confidential')
+})
+
+test('[SE4] a node takes no plain text for a sealed record, until an empty value has made it public', async () => {
+  await submit('kept.jsonl', [{ put: { key: 'kept', value: 'confidential' } }], { sealFor: [seller] })
+  const { value: sealed } = (await client.query('record/kept')).value as Json
+  expect(await submit('empty.jsonl', [{ put: { key: 'kept', value: '' } }])).toBe(0)
+  const admitting = await startLedgerNode(3)
+  onTestFinished(admitting.stop)
+  const put = (value: string) => ({ kind: 'put', key: 'kept', value }) as const
+  const send = (action: Parameters<typeof bundle>[1][number]) => admitting.execute(bundle(OWNER, [action]).bytes)
+  for (const value of ['plain', sealed, sealed]) await send(put(value))
+  for (const action of [put('plain'), { kind: 'propose', until: 900 as Height, actions: [put('plain')] } as const])
+    await expect(send(action)).rejects.toMatchObject({
+      code: 'TRANSACTION_REJECTED',
+      message: expect.stringContaining('SEALED'),
+    })
+  for (const value of ['', 'plain']) expect((await send(put(value))).receipt.ok).toBe(true)
+})
+
+test('[SE4] without --seal-for, no new line of a sealed list is sent: in its file, a copy or a pipe', async () => {
+  const puts = (...keys: string[]) => keys.map((key) => ({ put: { key: `list/${key}`, value: 'confidential' } }))
+  await submit('list.jsonl', puts('old'), { sealFor: [seller] })
+  await expect(submit('list.jsonl', puts('new'))).rejects.toThrow('were sealed')
+  await expect(submit('copy.jsonl', puts('old', 'new'))).rejects.toThrow('list/old is sealed')
+  const options = ['--resume', at('list.jsonl.progress'), '--key', at('key.json'), '--url', node.url]
+  const { status } = await runBaton(['submit', '-', ...options], { input: JSON.stringify(puts('new')[0]) })
+  expect([status, (await client.query('record/list/new')).value]).toEqual([65, null])
 })

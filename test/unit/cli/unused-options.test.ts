@@ -25,15 +25,16 @@ async function parsed(name: string, line: string): Promise<string> {
   return said
 }
 
-test('[CLI31] an option without effect is named, and refused only if less would be done than is asked for', async () => {
-  expect(await parsed('switchover', 'c1 --cancel --to n2')).toBe('warning: --to has no effect together with --cancel\n')
-  expect(await parsed('drill', '--finish a --out a')).toBe('warning: --out has no effect together with --finish\n')
+test('[CLI31] an option without effect is refused', async () => {
+  expect(await parsed('switchover', 'c1 --cancel --to n2')).toMatch(
+    /--to has no effect together with --cancel.*status 64/s,
+  )
   expect(await parsed('node revoke', '--cluster c1 --reason r --join-token t --key k')).toMatch(
     /--key has no effect together with --join-token.*status 64/s,
   )
   const rotate = '--cluster c1 --out x --minter-until 9'
-  expect(await parsed('owner rotate-key', rotate)).toContain('--minter-until has no effect without --minter-out')
-  expect(await parsed('owner rotate-key', `${rotate} --minter-out y`)).toBe('')
+  expect(await parsed('owner rotate-key', `${rotate} --url a`)).toContain('--url has no effect without --authority-url')
+  expect(await parsed('owner rotate-key', rotate)).toBe('')
   const program = await buildProgram(['status'])
   for (const [name, relations] of Object.entries(RELATIONS)) {
     const known = find(program, name).options.map(({ long }) => long)
@@ -43,9 +44,7 @@ test('[CLI31] an option without effect is named, and refused only if less would 
   }
 })
 
-test('[CLI31] a value that a later one replaces causes a warning, and one that is collected or repeated does not', async () => {
-  expect(await parsed('did revoke', '--issuer x --number 1 --number 2')).toBe(
-    'warning: --number is given more than once, and only the last one counts\n',
-  )
+test('[CLI31] a value that a later one replaces is refused, and one that is collected or repeated is not', async () => {
+  expect(await parsed('did revoke', '--issuer x --number 1 --number 2')).toMatch(/--number is given twice.*status 64/s)
   expect(await parsed('did revoke', '--issuer x --number 1 --number 1 --url a --url b --json --json')).toBe('')
 })

@@ -50,12 +50,20 @@ test.each(['former-member', 'other-chain', 'cut-off', 'behind', 'of-a-later-vers
   },
 )
 
-test('[API25] if no node knows, the best one answers, and the caller is told; a silent node does not hold the read', async () => {
+test('[API25] with allowStale, the best node answers, and the caller is told; a silent node does not hold the read', async () => {
   const nodes = await start('former-member', null, 'cut-off')
   nodes[1]!.cut('there', 'back')
-  const { client, told } = open(nodes)
+  const { client, told } = open(nodes, { allowStale: true })
   expect(await client.query('record/a')).toMatchObject({ height: 2, stale: 'cut-off' })
   expect(told).toEqual(['cut-off'])
+})
+
+test('[API25] if no node knows, a read fails with STALE, also for what is absent, unless its call allows that', async () => {
+  const { client, told } = open(await start('behind', 'cut-off'), { retryForMs: 0 })
+  for (const read of [() => client.query('record/a'), () => client.block(7)])
+    await expect(read()).rejects.toMatchObject({ code: 'STALE' })
+  expect(told).toEqual([])
+  expect(await client.query('record/a', { allowStale: true })).toHaveProperty('stale')
 })
 
 test('[ID10] a client with genesis reads nothing from a node that has another one', async () => {

@@ -130,7 +130,15 @@ test('[ID1] exactly one way to sign must be given', async () => {
 
 test('without a terminal, the error says so, and how to give a passphrase', async () => {
   expect(await readNewPassphrase({}).catch(explainError)).toMatchObject({
+    code: 'CONFIG_INVALID',
     what: 'the key needs a passphrase, but there is no terminal to type it on',
     remedy: expect.stringContaining('BATON_PASSPHRASE_FILE'),
   })
+})
+
+test.each([
+  ['/dev/null', 'CONFIG_INVALID'],
+  ['/dev/null/none', 'CONFIG_UNREADABLE'],
+])('[ID1] a new key with the passphrase file %s fails with %s', async (BATON_PASSPHRASE_FILE, code) => {
+  await expect(readNewPassphrase({ BATON_PASSPHRASE_FILE })).rejects.toMatchObject({ code })
 })

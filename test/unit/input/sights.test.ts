@@ -15,9 +15,9 @@ const NAMES = ['Ref', 'To', 'Amount', 'Note']
 const styled = (value: number | string, style = 1) => `<c s="${style}"><v>${value}</v></c>`
 const rowsOf = (...amounts: readonly (string | number)[]) => amounts.map((amount, at) => [`INV-${at}`, TO, amount, 'x'])
 
-function paying(asset = 'c1/eur', number = '1,234.56', column = 'Amount') {
+function paying(asset = 'c1/eur', number = '1,234.56', column = 'Amount', ignore = ['Note', 'More', 'Ü']) {
   const pay = { to: '{To}', amount: `{${column}}`, asset, reference: '{Ref}' }
-  return mapped({ columns: { [column]: { number, minorUnits: 2 } }, pay })
+  return mapped({ columns: { [column]: { number, minorUnits: 2 } }, ignore, pay })
 }
 
 /** For each row: the amount that is signed, the kind of its doubt, or `wrong`. */
@@ -89,18 +89,16 @@ describe('number formats', () => {
     )
   })
 
-  test('[CLI14] a record is stopped by another sign or scale, and gets a warning for what only a payment cannot bear', async () => {
+  test('[CLI14] a record is stopped by another sign, scale or unit, and by a rounded number', async () => {
     const formats = [3, '0.0" kg"', '0;[Red]0', '0;-0;;@', '0.0;0.0', '#,##0,']
     const file = book(
       [1250.4, 5, -5, 0, -5, 7000].map((value, at) => styled(value, at + 1)),
       { formats },
     )
-    const warnings: string[] = []
-    const lines = await read(file, 'r/{Ref}', { onWarning: (line, what) => void warnings.push(`${line} ${what}`) })
+    const lines = await read(file, 'r/{Ref}')
     expect(lines.map((line) => /"Amount":"(.*?)"|--accept (\w+)/.exec(line)!.findLast(Boolean))).toEqual([
-      ...['1250.4', '5.0', '-5', '0', 'shown', 'shown'],
+      ...['shown', 'shown', '-5', '0', 'shown', 'shown'],
     ])
-    expect(warnings).toEqual([expect.stringContaining('2 "Amount" is "1250.4", which is shown as "1,250", rounded')])
   })
 
   const decoration = fc.constantFrom(
@@ -199,7 +197,7 @@ describe('what is hidden or void', () => {
     expect(await outcomes(book([styled(5)], { looks: [look] }))).toEqual([outcome])
   })
 
-  test('[CLI14] a text counts too, also a part of it; a column that is not signed gives a warning', async () => {
+  test('[CLI14] a text counts too, also a part of it; so does a struck cell that is not signed', async () => {
     const runs = (font: string) => `<r><t>12</t></r><r><rPr>${font}</rPr><t>50</t></r>`
     const inline = (text: string, style = 0) => `<c t="inlineStr" s="${style}"><is>${text}</is></c>`
     const amounts = [
@@ -215,9 +213,7 @@ describe('what is hidden or void', () => {
       ['INV-2', TO, 6, styled(7)],
     ]
     const struck = workbookOf({ sheets: { One: sheetData(NAMES, ...rows) }, looks: [{ font: '<strike/>' }] })
-    const warned: number[] = []
-    expect(await outcomes(struck, paying(), { onWarning: (line) => void warned.push(line) })).toEqual(['void', 600])
-    expect(warned).toEqual([3])
+    expect(await outcomes(struck)).toEqual(['void', 'void'])
   })
 
   test.each([
@@ -328,35 +324,6 @@ describe('words around a payment', () => {
   })
 
   test.each([
-    ['Currency', 'USD', 'currency'],
-    ['Währung', '¥', 'currency'],
-    ['', 'usd', 'currency'],
-    ['Ccy', 'EUR', 500],
-    ['Invoice currency', 'USD', 500],
-    ['Status', 'Cancelled', 'void'],
-    ['Note', '** VOID **', 'void'],
-    ['Bemerkung', 'storniert am 3.5.', 'void'],
-    ['状态', '已作废', 'void'],
-    ['Cancelled?', 'yes', 'void'],
-    ['Cancelled?', 'no', 500],
-    ['Note', 'Cancelled flight', 500],
-    ['Order status', 'cancelled', 500],
-  ])(
-    '[CLI14] beside the column %j with %s, a payment in euros is %s, and a record is written',
-    async (name, cell, outcome) => {
-      const rows = [
-        ['Ref', 'To', 'Amount', name],
-        ['INV-1', TO, 5, cell],
-      ]
-      expect(await both(rows)).toEqual([outcome])
-      expect(await both(rows, paying(), { accept: ['currency', 'void'] })).toEqual([500])
-      expect(await read(rows.map((row) => `${row.join(';')}\n`).join(''), 'r/{Ref}')).toEqual([
-        expect.stringMatching(/^2 r\/INV-1/),
-      ])
-    },
-  )
-
-  test.each([
     ['$1,234.56', '$5.00', 'c1/eur', 'currency'],
     ['1,234.56 SEK', '5 SEK', 'c1/eur-deposit', 'currency'],
     ['¥1,234.56', '￥５', 'c1/eur', 'currency'],
@@ -371,17 +338,6 @@ describe('words around a payment', () => {
   ])('[CLI14] in the form %s, a payment of the text %s in %s is %s', async (form, text, asset, outcome) => {
     expect(await both([NAMES, ...rowsOf(text)], paying(asset, form))).toEqual([outcome])
     expect(await both([NAMES, ...rowsOf(text)], paying(asset, form), { accept: ['currency'] })).toEqual([500])
-  })
-
-  test('[CLI14] a column with currencies must fit the rows above, unless the amount names its own', async () => {
-    const rows = (name: string) => [
-      ['Ref', 'To', name, 'Currency'],
-      ['INV-1', TO, 5, 'eur'],
-      ['INV-2', TO, 6, 'usd'],
-    ]
-    expect(await both(rows('Amount'), paying('c1/demo'))).toEqual([500, 'currency'])
-    expect(await both(rows('Amount'), paying('c1/{Currency}'))).toEqual([500, 600])
-    expect(await both(rows('Paid EUR'), paying('c1/eur', '1,234.56', 'Paid EUR'))).toEqual([500, 600])
   })
 
   test.each([
@@ -402,24 +358,25 @@ describe('words around a payment', () => {
 })
 
 describe('choices', () => {
-  test('[CLI15] a damaged sheet refuses its workbook, unless it is hidden and not asked for', async () => {
+  test('[CLI15] a damaged sheet refuses its workbook, unless --sheet names another one', async () => {
     const beside = (name: string) =>
       workbookOf({ sheets: { One: sheetData(NAMES, ...rowsOf(5)), [name]: '<sheetData><row r="0"/></sheetData>' } })
-    const warnings: string[] = []
-    expect(await outcomes(beside('.old'), paying(), { onWarning: (_, what) => void warnings.push(what) })).toEqual([
-      500,
-    ])
-    expect(warnings).toEqual(['the hidden sheet ".old" is damaged, and is left out'])
+    await expect(outcomes(beside('.old'))).rejects.toThrow('the hidden sheet ".old" is damaged')
+    expect(await outcomes(beside('.old'), paying(), { sheet: 'One' })).toEqual([500])
     await expect(outcomes(beside('.old'), paying(), { sheet: '.old' })).rejects.toThrow('damaged workbook')
     await expect(outcomes(beside('Two'))).rejects.toThrow('damaged workbook')
   })
 
   test('[CLI14] of two columns with one name and different cells, the mapping must choose', async () => {
     const table = `Ref,To,Amount,Amount\nINV-1,${TO},5,5\nINV-2,${TO},14,12\n`
-    expect(await outcomes(table)).toEqual([500, 'columns'])
-    expect(await outcomes(table, paying('c1/eur', '1,234.56', 'column 3'))).toEqual([500, 1400])
-    expect(await outcomes(table, paying('c1/eur', '1,234.56', 'Amount (2)'))).toEqual([500, 1200])
-    expect(await read(table, mapped({ put: { key: '{Ref}', value: '{Amount}' } }))).toEqual(['2 INV-1 5', '3 INV-2 14'])
+    const by = (column: string, other: string) => outcomes(table, paying('c1/eur', '1,234.56', column, [other]))
+    await expect(outcomes(table)).rejects.toThrow('"Amount (2)" has "5", "12"')
+    expect(await by('column 3', 'Amount (2)')).toEqual([500, 1400])
+    expect(await by('Amount (2)', 'Amount')).toEqual([500, 1200])
+    expect(await read(table, mapped({ put: { key: '{Ref}', value: '{Amount}' } }))).toEqual([
+      '2 INV-1 5',
+      expect.stringContaining('--accept columns'),
+    ])
   })
 
   test.each([

@@ -24,7 +24,6 @@ describe('cells', () => {
     [1234.5, 0, '1234.5'],
     [1234.5, '#,##0.00 "€"', '1234.50'],
     [-1234.5, 40, '-1234.50'],
-    [33.335, 2, '33.335'],
     [0.1 + 0.2, 0, '0.3'],
     [100.3 - 100, 2, '0.30'],
     ['1E-7', 11, '0.0000001'],
@@ -37,7 +36,6 @@ describe('cells', () => {
     [46086, '[$-407]d. mmmm yyyy;@', '2026-03-05'],
     [46086.9999999999, 22, '2026-03-06 00:00:00'],
     [0.75, 20, '18:00:00'],
-    [5, '0;0;0;0;0;[', '5'],
   ])('[CLI15] %s in the format %s is %s', async (value, format, text) => {
     expect(await textOf(styled(value), { formats: [format] })).toBe(text)
   })
@@ -73,7 +71,7 @@ describe('cells', () => {
     const number = { Cell: { number: '1.234,56', minorUnits: 2 } }
     expect(await textOf(styled(1.25), { formats: ['0.000'] }, number)).toBe('125')
     expect(await textOf('1.250', {}, number)).toBe('125000')
-    expect(await textOf(styled(1.255), { formats: [2] }, number)).toContain('more than 2 decimals')
+    expect(await textOf(styled(1.255), { formats: ['0.000'] }, number)).toContain('more than 2 decimals')
     const date = { Cell: { date: 'DD.MM.YYYY' } }
     expect(await textOf(styled(46086), { formats: [22] }, date)).toBe('2026-03-05')
     expect(await textOf(styled(46086.5), { formats: [22] }, date)).toContain('it has a time of day')
@@ -115,7 +113,8 @@ describe('rows and sheets', () => {
   test('[CLI15] the one visible sheet with the columns is read; among several, the user chooses', async () => {
     const table = (key: string) => sheetData(NAMES, [key])
     const sheets = { Cover: sheetData(['Report']), March: table('m'), '.old': table('o') }
-    expect((await read(workbookOf({ sheets })))[0]).toContain('r/m')
+    expect((await read(workbookOf({ sheets })))[0]).toContain('the hidden sheet ".old" has the columns too')
+    expect((await read(workbookOf({ sheets }), 'r/{No}', { accept: ['sheets'] }))[0]).toContain('r/m')
     const two = workbookOf({ sheets: { ...sheets, April: table('a') } })
     await expect(read(two)).rejects.toThrow('have the columns; choose among "March", "April"')
     expect((await read(two, 'r/{No}', { sheet: 'april' }))[0]).toContain('r/a')

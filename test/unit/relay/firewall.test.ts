@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -64,11 +64,13 @@ test('[RL8] a member that only dials needs no rule for inbound connections, and 
   expect(proxied.warnings).toEqual([expect.stringContaining('no links without a relay')])
 })
 
-test('[RL8] the command needs no key of the node', async () => {
+test('[RL8] the command needs no key of the node, and fails if it cannot read the learned addresses', async () => {
   await make({ dialOnly: ['c3'] })
   rmSync(join(fileOf('c3-n1'), '../node.key.json'))
   const { stdout } = await runBaton(['network', 'firewall', fileOf('c3-n1')])
   expect(stdout).toMatch(/It only dials[\s\S]*^out +c3 +c4-n2.example:7100 +c4-n2$/m)
+  mkdirSync(join(fileOf('c3-n1'), '../data/addresses.json'), { recursive: true })
+  expect(await runBaton(['network', 'firewall', fileOf('c3-n1')])).toMatchObject({ status: 78 })
 })
 
 test.each([

@@ -24,6 +24,7 @@ import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { openIndexFile } from '../../../node-runtime/src/daemon/store/index-file.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { readLines } from '../../../node-runtime/src/ledger-tools/input/lines.ts'
+import { PaymentChecks } from '../../../node-runtime/src/ledger-tools/submit/payment-checks.ts'
 import { planOf } from '../../../node-runtime/src/ledger-tools/submit/plan.ts'
 import { resume } from '../../../node-runtime/src/ledger-tools/submit/resume.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
@@ -149,13 +150,15 @@ describe.each(ANSWERED)('version $version', (release) => {
     } as unknown as BatonClient
     const lines = () => readLines(input)
     const pair = await loadKey(join(folder, 'client.key.json'))
-    const terminal = { tell: expect.unreachable, confirm: expect.unreachable, doubt: expect.unreachable }
+    const terminal = { tell: expect.unreachable, confirm: expect.unreachable }
     const resumed = await resume({
       file: input,
       options: {},
+      isPipe: false,
+      isSealed: false,
       client,
       pair,
-      plan: await planOf(lines(), pair.publicKey),
+      plan: await planOf(lines(), pair.publicKey, new PaymentChecks({}, {}, null)),
       lines,
       terminal,
     })

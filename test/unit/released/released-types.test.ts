@@ -96,11 +96,15 @@ function typeExpressions(types: PublishedTypes, file: string): ((module: string)
   })
 }
 
+/** These may get new members: a program must expect values that it does not know. */
+const OPEN_UNIONS = /^(export type ErrorCode = ).*;/m
+
 /** A program has only one copy of the types. So a brand, and a client that it passes to a function, must be the same in both copies. */
 function writeComparable({ files }: PublishedTypes, folder: string): void {
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, file)), { recursive: true })
     const comparable = text
+      .replace(OPEN_UNIONS, '$1string;')
       .replace(/(\w+): unique symbol/g, "$1: '$1'")
       .replaceAll('#private;', '')
       .replace(/: BatonClient\b/g, ": 'BatonClient'")

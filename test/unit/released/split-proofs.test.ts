@@ -42,14 +42,17 @@ test('[LE52] the libraries from 0.4.0 on prove presence and absence in a split b
   }
 })
 
-test('[LE52] an earlier library is told to upgrade, and still proves the keys of whole buckets', async () => {
-  const upgrade = { code: 'PROTOCOL_VERSION', message: expect.stringMatching(/^upgrade this client/) }
+test('[LE52] an earlier library gets no proof of a split bucket, and still proves the keys of whole buckets', async () => {
+  const unproven = { code: 'PROOF_INVALID' }
   for (const library of earlier) {
-    await expect(ask(library, (client) => client.query(CROWDED))).rejects.toMatchObject(upgrade)
+    expect(await ask(library, (client) => client.query(CROWDED))).toMatchObject({
+      value: { value: CROWD[0] },
+      proof: null,
+    })
     expect(await ask(library, (client) => client.query(LONELY))).toMatchObject({ value: { value: 'lonely' } })
   }
   for (const library of [second, third]) {
-    await expect(ask(library, (client) => client.provenQuery(CROWDED))).rejects.toMatchObject(upgrade)
+    await expect(ask(library, (client) => client.provenQuery(CROWDED))).rejects.toMatchObject(unproven)
     // 0.2.0 waits for the block after the answer.
     let isAnswered = false
     const proven = ask(library, (client) => client.provenQuery(LONELY)).finally(() => {
@@ -58,7 +61,7 @@ test('[LE52] an earlier library is told to upgrade, and still proves the keys of
     await vi.waitUntil(() => node.decide().then(() => isAnswered), { timeout: 30_000, interval: 100 })
     expect(await proven).toMatchObject({ value: { value: 'lonely' } })
   }
-  await expect(ask(third, (client) => client.provenHistory(CROWD[0]!))).rejects.toMatchObject(upgrade)
+  await expect(ask(third, (client) => client.provenHistory(CROWD[0]!))).rejects.toMatchObject(unproven)
 })
 
 test('[LE52] another HTTP client gets the value, and a proof only in a version that it has named', async () => {

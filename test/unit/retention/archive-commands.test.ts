@@ -38,9 +38,10 @@ test('[AR4] a payment of ten years ago is proven from the archive with genesis a
   expect(await baton('verify', proof)).toMatchObject({ status: 0 })
   expect((await baton('verify', archive)).stdout).toMatch(/^valid: archive .* blocks 1 \(.*\) to 24 /)
   expect(await baton('verify', archive, '--execute')).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining('warning: --execute has no effect'),
+    status: 65,
+    stderr: expect.stringContaining('--execute has no effect'),
   })
+  expect(await baton('verify', proof, '--at', '3')).toMatchObject({ status: 65 })
   // Other members, under another key of an owner, have decided this one.
   expect((await baton('block', '20', '--archive', archive)).stdout).toMatch(/c3-2 \(epoch 2\).*c5-1/)
   const versions = await baton('export', 'records', '--key', 'early', '--archive', archive, '--format', 'jsonl')

@@ -1,7 +1,9 @@
 /** Somebody who submits files of payments from a folder. The command runs in this process, against the real ledger. */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
 import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
@@ -13,13 +15,18 @@ import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { startLedgerNode } from '../../api/ledger-node.ts'
 import { publicKey } from '../../ledger/ledger-network.ts'
 
-/** `key: undefined` leaves out the key of the clerk. */
-type OtherOptions = Partial<Omit<SubmitOptions, 'key'>> & { readonly key?: string | undefined }
+/** `key: undefined` leaves out the key of the clerk. `confirms`: the only question that the clerk says yes to. */
+type OtherOptions = Partial<Omit<SubmitOptions, 'key'>> & {
+  readonly key?: string | undefined
+  readonly confirms?: string
+}
 
 export const PAYER = OUTSIDER.publicKey
 export const payee = (number: number) => publicKey(60 + number)
+export const account = (number: number) => formatAccount(payee(number))
+export const CHANGED = { confirms: 'have changed or are gone' }
 export const pay = (to: number, amount: number, more: object = {}) =>
-  JSON.stringify({ pay: { to: payee(to), amount, ...more } })
+  JSON.stringify({ pay: { to: account(to), amount, ...more } })
 
 export interface Ended {
   readonly status: number
@@ -29,7 +36,7 @@ export interface Ended {
 
 export type Clerk = Awaited<ReturnType<typeof hireClerk>>
 
-/** Nobody confirms anything, except with `yes`. */
+/** Payments need no reference, except with `references`. */
 export async function hireClerk(rules: RulesVersion, funds: number) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-clerk-'))
   const at = (name: string) => join(folder, name)
@@ -42,7 +49,7 @@ export async function hireClerk(rules: RulesVersion, funds: number) {
 
   async function submit(name: string, more: OtherOptions = {}, stop = new AbortController()): Promise<Ended> {
     const { key, ...others } = { key: at('key.json'), concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
-    const options = { genesis: at('genesis.json'), ...others, ...(key !== undefined && { key }) }
+    const options = { genesis: at('genesis.json'), references: false, ...others, ...(key !== undefined && { key }) }
     const client = new BatonClient({
       urls: more.url ?? [node.url],
       retryForMs: options.retryFor * 1_000,
@@ -50,13 +57,10 @@ export async function hireClerk(rules: RulesVersion, funds: number) {
     })
     const said: string[] = []
     const confirm = async (what: string, remedy: string) => {
-      if (!options.yes) throw new BatonError('BAD_REQUEST', what, { remedy })
+      if (!options.yes && !(more.confirms && what.includes(more.confirms)))
+        throw new BatonError('BAD_REQUEST', what, { remedy })
     }
-    const terminal = {
-      tell: (text: string) => void said.push(text),
-      confirm,
-      doubt: async (what: string) => void said.push(`doubt: ${what}`),
-    }
+    const terminal = { tell: (text: string) => void said.push(text), confirm }
     try {
       const status = await submitFile(at(name), options, { client, terminal, onSending: () => stop.signal })
       return { status, said: said.join('\n') }

@@ -8,7 +8,7 @@ import { signTransaction } from '../../../../node-runtime/src/client/sign.ts'
 import { readLine } from '../../../../node-runtime/src/ledger-tools/submit/prepare-line.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { NETWORK, OWNER, replaceMinter, signed } from '../../ledger/ledger-network.ts'
-import { hireClerk, PAYER, pay, payee } from './clerk.ts'
+import { account, hireClerk, PAYER, pay } from './clerk.ts'
 
 /** `recorded`: with its outcome in the file. `executed`: only in the chain. `lost`: nowhere. */
 type Fate = 'recorded' | 'executed' | 'lost'
@@ -41,7 +41,7 @@ async function after(rules: RulesVersion, lines: readonly (readonly [order: numb
 }
 
 const put = (key: string, value = 'x') => JSON.stringify({ put: { key, value } })
-const mint = (to: number) => JSON.stringify({ mint: { to: payee(to), amount: 1 } })
+const mint = (to: number) => JSON.stringify({ mint: { to: account(to), amount: 1 } })
 
 test.each(['executed', 'lost'] as const)(
   '[CLI22] payments count after an edit, refused ones do not, and one that is %s runs once',

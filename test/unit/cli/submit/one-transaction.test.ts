@@ -1,7 +1,9 @@
 /** Lines that share a transaction of format 2, submitted to a node in memory. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
@@ -182,17 +184,17 @@ test(
 test(
   '[CLI6] several actions in one line are one transaction, and an older network refuses them with a reason',
   async () => {
-    const pay = { pay: { to: OUTSIDER.publicKey, amount: 1 } }
+    const pay = { pay: { to: formatAccount(OUTSIDER.publicKey), amount: 1 } }
     write([
       JSON.stringify({ all: [JSON.parse(put('a')), pay] }),
-      JSON.stringify({ mint: { to: OUTSIDER.publicKey, amount: 1 } }),
+      JSON.stringify({ mint: { to: formatAccount(OUTSIDER.publicKey), amount: 1 } }),
     ])
-    expect((await submit()).status).toBe(0)
+    expect((await submit(['--no-references'])).status).toBe(0)
     const formats = service.submitted.map((bytes) => ('actions' in transaction(bytes) ? 2 : 1))
     expect(formats.sort()).toEqual([1, 2])
     rules = 1
     write([JSON.stringify(pay), put('b')])
-    const older = await submit(['--restart'])
+    const older = await submit(['--restart', '--no-references'])
     expect(older.status).toBe(65)
     expect(results(older)).toMatchObject([
       { ok: false, message: 'the network has version 1 of the ledger rules, and the action pay needs version 2' },

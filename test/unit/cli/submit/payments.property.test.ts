@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'
-import { type Clerk, hireClerk, PAYER, pay } from './clerk.ts'
+import { CHANGED, type Clerk, hireClerk, PAYER, pay } from './clerk.ts'
 
 const PAYEES = [0, 1, 2, 3, 4, 5]
 /** Payee N always gets N + 1, so its balance tells how many of its rows were paid. Null: a wrong row. */
@@ -89,7 +89,8 @@ test('[CLI7, CLI20, CLI21] each row is paid at most once, and status 0 means tha
   await fc.assert(
     fc.asyncProperty(start, fc.array(step, { minLength: 2, maxLength: 6 }), async ({ rules, rows: first }, steps) => {
       const clerk = await hireClerk(rules, 15)
-      const { node, submit, write, received } = clerk
+      const { node, write, received } = clerk
+      const submit: Clerk['submit'] = (name, more, stop) => clerk.submit(name, { ...CHANGED, ...more }, stop)
       let rows: readonly Row[] = first
       /** For each payee, the most rows that the file has had at one time. */
       const most = PAYEES.map(() => 0)

@@ -13,7 +13,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { sheetData, workbookOf } from '../../../support/tables/workbook.ts'
 import { bundle, OWNER } from '../../ledger/ledger-network.ts'
 import { runBaton } from '../run-baton.ts'
-import { type Clerk, hireClerk, PAYER, pay, payee } from './clerk.ts'
+import { account, CHANGED, type Clerk, hireClerk, PAYER, pay, payee } from './clerk.ts'
 
 async function hired(rules: RulesVersion = 2, funds = 100): Promise<Clerk> {
   const clerk = await hireClerk(rules, funds)
@@ -38,7 +38,8 @@ const sizes = ({ node }: Clerk) =>
 test('[CLI7, CLI15] each sheet of a workbook is a list of its own', async () => {
   const { write, at, submit, received } = await hired()
   write('mapping.json', ['{"pay":{"to":"{To}","amount":"{Amount}"}}'])
-  const month = (amount: number) => sheetData(['To', 'Amount'], [payee(1), 5], [payee(2), amount], [payee(3), amount])
+  const month = (amount: number) =>
+    sheetData(['To', 'Amount'], [account(1), 5], [account(2), amount], [account(3), amount])
   writeFileSync(at('pay.xlsx'), workbookOf({ sheets: { March: month(1), '../April': month(2) } }))
   for (const sheet of ['March', '../April', 'march']) {
     expect(await submit('pay.xlsx', { mapping: at('mapping.json'), sheet })).toMatchObject({ status: 0 })
@@ -68,25 +69,22 @@ describe('a file that is corrected', () => {
     const statusOf = async (...rows: readonly string[]) => {
       write('pay.csv', ['To;Amount', ...rows])
       const args = ['submit', 'pay.csv', '--mapping', 'mapping.json', '--key', at('key.json'), '--url', node.url]
-      return (await runBaton(args, { cwd: folder })).status
+      return (await runBaton([...args, '--no-references'], { cwd: folder })).status
     }
-    const [good, tooMuch] = [`${payee(1)};2,00`, `${payee(2)};999,00`]
+    const [good, tooMuch] = [`${account(1)};2,00`, `${account(2)};999,00`]
     expect(await statusOf('DE00;5,00', good, tooMuch)).toBe(65)
     expect(await statusOf(good, tooMuch)).toBe(65)
-    expect(await statusOf(`${payee(2)};9,00`, good, good)).toBe(0)
+    expect(await statusOf(`${account(2)};9,00`, good, good)).toBe(0)
     expect(received(1, 2)).toEqual([400, 900])
   })
 
-  test('[CLI7] does not pay a row that was deleted and comes back, and says that a paid row is gone', async () => {
+  test('[CLI7] does not pay a row that was deleted and comes back', async () => {
     const { write, submit, received } = await hired()
     write('a', [pay(1, 1), pay(2, 2)])
     await submit('a')
     write('a', [pay(2, 2)])
-    expect(await submit('a')).toEqual({
-      status: 0,
-      said: expect.stringContaining('1 line that was executed is no longer'),
-    })
-    write('a', [pay(2, 2), `{ "pay": { "amount": 1, "to": "${payee(1)}" } }`], '\r\n')
+    expect((await submit('a', CHANGED)).status).toBe(0)
+    write('a', [pay(2, 2), `{ "pay": { "amount": 1, "to": "${account(1)}" } }`], '\r\n')
     expect((await submit('a')).status).toBe(0)
     expect(received(1, 2)).toEqual([1, 2])
   })
@@ -94,7 +92,7 @@ describe('a file that is corrected', () => {
   test('[CLI7] does not repeat a transfer whose number has moved', async () => {
     const { write, submit, received } = await hired(1)
     const transfers = (...payees: readonly number[]) =>
-      payees.map((to, sequence) => JSON.stringify({ transfer: { to: payee(to), amount: 1, sequence } }))
+      payees.map((to, sequence) => JSON.stringify({ transfer: { to: account(to), amount: 1, sequence } }))
     write('a', transfers(1))
     await submit('a')
     write('a', transfers(2, 1))
@@ -117,10 +115,10 @@ describe('a file that is corrected', () => {
   test('[CLI14] sends nothing of a file that is replaced while it is checked', async () => {
     const { write, submit, node, at } = await hired()
     write('map', ['{"pay":{"to":"{To}","amount":"{Sum}","asset":"c1/eur"}}'])
-    write('a.csv', ['To;Sum', `${payee(1)};12`])
+    write('a.csv', ['To;Sum', `${account(1)};12`])
     const { query } = node.service
     node.service.query = (path) => {
-      if (path === 'asset/c1/eur') write('a.csv', ['To;Sum', `${payee(1)};1`, `${payee(2)};2,50`])
+      if (path === 'asset/c1/eur') write('a.csv', ['To;Sum', `${account(1)};1`, `${account(2)};2,50`])
       return query(path)
     }
     const said = expect.stringContaining('has changed while')
@@ -208,9 +206,12 @@ describe('a transaction without an answer', () => {
   test('[CLI7] pays a row that was removed since only after a confirmation', async () => {
     const { write, submit, received } = await unanswered([pay(1, 1), pay(2, 2)], false)
     write('a', [pay(3, 3)])
-    expect(await submit('a')).toEqual({ status: 0, said: expect.stringContaining('it is not sent again') })
+    expect(await submit('a', CHANGED)).toEqual({ status: 0, said: expect.stringContaining('it is not sent again') })
     write('a', [pay(2, 2)])
-    expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('1 of its 2 lines are no longer') })
+    expect(await submit('a', CHANGED)).toEqual({
+      status: 65,
+      said: expect.stringContaining('1 of its 2 lines are no longer'),
+    })
     expect(received(1, 2, 3)).toEqual([0, 0, 3])
     expect((await submit('a', { yes: true })).status).toBe(0)
     expect(received(1, 2, 3)).toEqual([1, 2, 3])
@@ -229,19 +230,19 @@ describe('a transaction without an answer', () => {
       await submit('a', { perTransaction: 1 })
       node.service.submit = node.execute
       write('a', [pay(1, 1)])
-      expect((await submit('a')).status).toBe(0)
+      expect((await submit('a', CHANGED)).status).toBe(0)
       expect(received(1)).toEqual([1])
     },
   )
 
   test('[CLI20] ends the run also while its pipe is silent', async () => {
-    const { at, submit, loseAnswer } = await hired()
+    const { at, submit, loseAnswer } = await hired(3)
     execFileSync('mkfifo', [at('pipe')])
     const pipe = openSync(at('pipe'), 'r+')
     onTestFinished(() => closeSync(pipe))
-    writeFileSync(pipe, `${pay(1, 1)}\n`)
+    writeFileSync(pipe, `${pay(1, 1, { reference: 'r' })}\n`)
     loseAnswer(false)
-    expect((await submit('pipe')).status).toBe(75)
+    expect((await submit('pipe', { references: true })).status).toBe(75)
   })
 
   test('[CLI7] is not replaced after a rejection that may pass', async () => {
@@ -353,14 +354,16 @@ describe('a repeat', () => {
     async (change) => {
       const { write, submit, received, at } = await hired(3)
       const submitWith = (fields: object, yes = false) => {
-        write('map', [JSON.stringify({ pay: { to: '{To}', amount: '{Sum}', reference: '{No}', ...fields } })])
+        write('map', [
+          JSON.stringify({ ignore: ['Sum'], pay: { to: '{To}', amount: '{Sum}', reference: '{No}', ...fields } }),
+        ])
         return submit('a.csv', { mapping: at('map'), yes })
       }
-      write('a.csv', ['No,To,Sum', `7,${payee(1)},1`])
+      write('a.csv', ['No,To,Sum', `7,${account(1)},1`])
       // A mapping that has paid nothing, or gives the same payments, is simply replaced.
       expect((await submitWith({ asset: 'c1/none' })).status).toBe(65)
       expect((await submitWith({})).status).toBe(0)
-      write('a.csv', ['No,To,Sum', `7,${payee(1)},1`, `8,${payee(2)},1`])
+      write('a.csv', ['No,To,Sum', `7,${account(1)},1`, `8,${account(2)},1`])
       expect((await submitWith({ amount: 1 })).status).toBe(0)
       expect(await submitWith(change)).toEqual({ status: 65, said: expect.stringContaining('may repeat 2 payments') })
       expect(received(1, 2)).toEqual([1, 1])
@@ -406,7 +409,7 @@ describe('a repeat', () => {
     expect(received(1, 2)).toEqual([1, 2])
   })
 
-  test('[CLI21] by --restart needs a confirmation, except for a file that was complete and is unchanged', async () => {
+  test('[CLI21] by --restart needs a confirmation, also for a file that was complete', async () => {
     const { write, submit, received } = await hired()
     write('a', ROWS)
     await submit('a')
@@ -417,11 +420,9 @@ describe('a repeat', () => {
     })
     expect((await submit('a')).status).toBe(0)
     expect(received(1, 2)).toEqual([1, 2])
-    expect((await submit('a', { restart: true })).status).toBe(0)
-    write('a', [...ROWS.slice(0, 2), pay(3, 3)])
     expect((await submit('a', { restart: true })).status).toBe(65)
     expect((await submit('a', { restart: true, yes: true })).status).toBe(0)
-    expect(received(1, 2, 3)).toEqual([3, 6, 3])
+    expect(received(1, 2, 3)).toEqual([2, 4, 0])
   })
 
   test('[CLI21, LE22] by the successor of a lost key is noticed, and its references hold', async () => {
@@ -454,7 +455,10 @@ describe('a repeat', () => {
     const onStart = (signal: typeof kill) => {
       kill = signal
     }
-    const first = runBaton(['submit', 'a', '--key', 'key.json', '--url', node.url], { cwd: folder, onStart })
+    const first = runBaton(['submit', 'a', '--no-references', '--key', 'key.json', '--url', node.url], {
+      cwd: folder,
+      onStart,
+    })
     await node.execute(await sent)
     node.service.submit = node.execute
     expect((await submit('a')).said).toMatch(/^process \d+ on .* is submitting with/)
@@ -491,7 +495,7 @@ describe('payments with references', () => {
       expect((await submit(name)).status).toBe(0)
     }
     write('may', [pay(1, 1)])
-    expect((await submit('may')).said).toContain('would repeat 1 payment')
+    expect((await submit('may', CHANGED)).said).toContain('would repeat 1 payment')
     write('a', [pay(2, 1)])
     await submit('a', { restart: true, yes: true })
     write('a', [pay(2, 1, { reference: 'r' })])
@@ -513,7 +517,7 @@ describe('payments with references', () => {
     await submit('a')
     for (const name of ['a', 'b']) {
       write(name, [pay(4, 1), second])
-      expect((await submit(name)).said).toContain('only spelled differently, first in line 2')
+      expect((await submit(name, CHANGED)).said).toContain('only spelled differently, first in line 2')
     }
     expect(received(1)).toEqual([1])
     expect((await submit('b', { yes: true })).status).toBe(0)
