@@ -71,7 +71,7 @@ test('[MB42, MB43, MB46] under load a fifth member joins and a founder leaves, w
   await waitFor('the others to drop c4', WAIT_MS, async () =>
     (await client.nodes()).every(({ cluster }) => cluster !== C4),
   )
-  expect((await former.provenBlock(before.height)).height).toBe(before.height)
+  expect((await former.provenBlock(before.height, { allowStale: true })).height).toBe(before.height)
   await network.node('c4-n1').kill()
   network.start('c4-n1')
   expect((await former.health()).reasons).toEqual(reasons)
