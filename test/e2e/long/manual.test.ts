@@ -371,7 +371,7 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
       before: async () => {
         await reader.end('c1-n2')
         rmSync(at('hosts/c1-n2'), { recursive: true })
-        for (const file of ['baton.toml', 'genesis.json']) {
+        for (const file of ['baton.toml', 'genesis.json', 'api.tokens']) {
           cpSync(at('own/nodes/c1-n2', file), at('hosts/c1-n2', file))
         }
       },
