@@ -117,7 +117,8 @@ describe('a client that sends invalid input gets an error code and advice', () =
 describe('the control plane refuses a claim', () => {
   const clusterUrl = () => `${network.authorityUrl}/v1/networks/e2e/clusters/c1`
   async function registry(): Promise<RegistryView> {
-    return ((await (await fetch(clusterUrl())).json()) as { state: RegistryView }).state
+    const headers = { authorization: `Bearer ${network.files.context.clusters[0]!.operatorToken}` }
+    return ((await (await fetch(clusterUrl(), { headers })).json()) as { state: RegistryView }).state
   }
   /** A valid claim of the standby, except for `changes`. */
   async function claim(changes: Partial<Claim>, keyOf = 'c1-n2') {

@@ -51,8 +51,9 @@ test('[EL5 RG2] a founder that is killed before its first grant reaches it becom
     onDeath: () => undefined,
   })
   onTestFinished(() => node.kill())
+  const headers = { authorization: `Bearer ${files.context.clusters[0]!.operatorToken}` }
   const recorded = async () => {
-    const answer = await fetch(`${authority.url}/v1/networks/first/clusters/c1`)
+    const answer = await fetch(`${authority.url}/v1/networks/first/clusters/c1`, { headers })
     return answer.ok ? ((await answer.json()) as { state: { epoch: number; master: string } | null }).state : null
   }
 

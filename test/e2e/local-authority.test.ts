@@ -5,7 +5,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
+import type { UnixMs } from '@baton/shared/base/ids'
 import type { NodeView } from '@baton/shared/formats/registry-view'
+import { signStatement } from '@baton/shared/trust/statements'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import nodeManifest from '../../node-runtime/package.json' with { type: 'json' }
 import {
@@ -17,7 +19,7 @@ import { COMPATIBILITY_DATE } from '../../node-runtime/src/operator/control-plan
 import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
 import manifest from '../../package.json' with { type: 'json' }
 import { openSession } from '../support/connections/authority-session.ts'
-import { AUTHORITY, C1, GENESIS, NETWORK } from '../support/samples/fixed-network.ts'
+import { AUTHORITY, C1, GENESIS, NETWORK, OWNER_C1, PAYLOADS } from '../support/samples/fixed-network.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-authority-'))
 const running: LocalAuthority[] = []
@@ -54,7 +56,9 @@ test('[RG8] a killed control plane that is started again has its registry, on th
 
   const second = await start(options)
   expect(workerds.slice(before).map(({ pid }) => pid)).toEqual([first.pid, second.pid])
-  const answer = await fetch(`${second.url}/v1/networks/${NETWORK}/clusters/${C1}`)
+  const reader = { ...PAYLOADS.accessToken, audience: 'registry', expiresAt: (Date.now() + 60_000) as UnixMs } as const
+  const headers = { authorization: `Bearer ${await signStatement('accessToken', reader, OWNER_C1.privateKey)}` }
+  const answer = await fetch(`${second.url}/v1/networks/${NETWORK}/clusters/${C1}`, { headers })
   const { state } = (await answer.json()) as { state: { epoch: number; members: NodeView[] } }
   expect(state).toMatchObject({ epoch: 1, master: 'c1-a', syncSet: ['c1-a'] })
   expect(state.members).toHaveLength(1)

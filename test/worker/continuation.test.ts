@@ -20,14 +20,14 @@ test('[RC5] the directory forgets the changes that a continuation gives up, also
     await chain.next({ kind: 'remove', cluster: CLUSTERS[0] as ClusterId, reason: 'ejected' }),
   ]
   for (const line of givenUp) expect(await send(line)).toEqual({ added: true })
-  expect(await read('/clusters/n1')).not.toMatchObject({ error: 'UNKNOWN_CLUSTER' })
+  expect(await read('/clusters/n1/health')).not.toMatchObject({ error: 'UNKNOWN_CLUSTER' })
 
   const continuation = await chain.continueFrom(5)
   expect(await send(continuation)).toEqual({ added: true })
   expect(await send(givenUp[0]!)).toEqual({ added: false })
   const other = await admit('n2')
   expect(await send(other)).toEqual({ added: true })
-  expect(await read('/clusters/n2')).not.toHaveProperty('error', 'UNKNOWN_CLUSTER')
+  expect(await read('/clusters/n2/health')).not.toHaveProperty('error', 'UNKNOWN_CLUSTER')
 
   await abortAllDurableObjects()
   expect(await read('/notices')).toEqual({

@@ -5,10 +5,10 @@ import { agree, allMasters, directory, eventsOf, F, WRONG } from './audited.ts'
 import { eventually } from './eventually.ts'
 import { CLUSTERS } from './network.ts'
 import { view } from './operator-client.ts'
-import { clusterUrl, get, TestNode, threeNodes } from './test-node.ts'
+import { TestNode, threeNodes } from './test-node.ts'
 
 async function errorsOf(cluster: ClusterId): Promise<unknown> {
-  const { state } = (await (await get(clusterUrl(cluster))).json()) as { state: { errors: unknown } }
+  const { state } = (await (await view(cluster)).json()) as { state: { errors: unknown } }
   return state.errors
 }
 

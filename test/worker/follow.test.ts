@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest'
 import { OPAQUE_JWS } from '../support/samples/fixed-network.ts'
 import { join, makeToken, nodeSubject, post, revocationOf, sendNotice, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
-import { act, bearer, eventsOf, type LoggedEvent, operatorToken } from './operator-client.ts'
+import { act, bearer, eventsOf, type LoggedEvent, operatorToken, view } from './operator-client.ts'
 import { clusterUrl, get, TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
@@ -40,7 +40,7 @@ async function told(cluster: ClusterId, happens: () => Promise<unknown>): Promis
 
 /** Resolves when the request waits in the object: calls that came after it have been answered. */
 async function waiting(cluster: ClusterId): Promise<void> {
-  for (let call = 0; call < 3; call += 1) await get(clusterUrl(cluster, '/nodes'))
+  for (let call = 0; call < 3; call += 1) await view(cluster, '/nodes')
 }
 
 describe('identity events answer a waiting request', () => {

@@ -84,7 +84,7 @@ describe('bad requests', () => {
     for (const [path, code] of [
       ['/nothing', 'NOT_FOUND'],
       ['/v1/networks/other', 'UNKNOWN_CLUSTER'],
-      [`/v1/networks/${NETWORK}/clusters/c99`, 'UNKNOWN_CLUSTER'],
+      [`/v1/networks/${NETWORK}/clusters/c99/health`, 'UNKNOWN_CLUSTER'],
     ] as const) {
       const answer = await get(`${ORIGIN}${path}`)
       expect(answer.status).toBe(404)
@@ -116,7 +116,7 @@ describe('bad requests', () => {
 describe('reading', () => {
   test('returns genesis, and a cluster that has no master yet', async () => {
     expect(await (await get(`${ORIGIN}/v1/networks/${NETWORK}`)).json()).toEqual(await testGenesis())
-    expect(await (await get(clusterUrl(CLUSTERS[9]))).json()).toEqual({
+    expect(await (await view(CLUSTERS[9])).json()).toEqual({
       cluster: CLUSTERS[9],
       state: null,
       heard: [],
@@ -129,7 +129,7 @@ describe('reading', () => {
     await a.report()
     c.disconnect()
     await b.take('sessionClosed')
-    const status = await (await get(clusterUrl(a.cluster))).json<{ heard: { node: string; session: string }[] }>()
+    const status = await (await view(a.cluster)).json<{ heard: { node: string; session: string }[] }>()
     expect(status).toMatchObject({ state: { master: a.node, syncSet: [a.node, b.node] } })
     expect(status.heard.map(({ node, session }) => [node, session])).toEqual([
       [a.node, 'open'],

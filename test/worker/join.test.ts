@@ -5,8 +5,8 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
 import { join, makeToken, nodeSubject, revocationOf, sendNotice, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
-import { eventsOf } from './operator-client.ts'
-import { clusterUrl, get, TestNode } from './test-node.ts'
+import { eventsOf, view } from './operator-client.ts'
+import { TestNode } from './test-node.ts'
 
 const [C1, C2, C3, C4, C5, C6, C7, C8] = CLUSTERS
 
@@ -30,7 +30,7 @@ test('[ID3, ID8] a node that has joined and never started is listed with its key
     nodes: { node: string; joinToken: string | null }[]
     neverStarted: { node: string; revoked: boolean }[]
   }
-  const listed = async () => (await get(clusterUrl(C8, '/nodes'))).json<Listed>()
+  const listed = async () => (await view(C8, '/nodes')).json<Listed>()
   const { node, keys } = waiting
   const said = { cluster: C8, node, key: keys.publicKey, joinToken: token.id, joinedAt: expect.any(Number) }
   const before = await listed()

@@ -42,7 +42,7 @@ test('[MB42, ID4] without a proof there is no newcomer, and no object for it', a
     const answer = await send((await chain.draft({ kind: 'admit', member }, deciding)).line)
     expect([answer.status, await answer.json()]).toMatchObject([400, { error: 'STATEMENT_INVALID' }])
   }
-  expect(await read(`/clusters/${NEW}`)).toMatchObject({ error: 'UNKNOWN_CLUSTER' })
+  expect(await read(`/clusters/${NEW}/health`)).toMatchObject({ error: 'UNKNOWN_CLUSTER' })
   expect(await listDurableObjectIds(env.CLUSTER_AUTHORITY)).toEqual([])
 })
 

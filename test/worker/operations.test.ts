@@ -2,14 +2,14 @@ import type { ClusterId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { CLUSTERS } from './network.ts'
-import { act, eventsOf } from './operator-client.ts'
-import { clusterUrl, get, threeNodes } from './test-node.ts'
+import { act, eventsOf, view } from './operator-client.ts'
+import { threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
 const fresh = () => clusters.next().value!
 
 async function statusOf(cluster: ClusterId): Promise<unknown> {
-  return (await get(clusterUrl(cluster))).json()
+  return (await view(cluster)).json()
 }
 
 describe('acts', () => {

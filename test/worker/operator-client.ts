@@ -48,7 +48,7 @@ export function bearer(token: string): { readonly authorization: string } {
 }
 
 /** Sends a request with the token of a viewer. */
-export async function view(cluster: ClusterId, rest: string): Promise<Response> {
+export async function view(cluster: ClusterId, rest = ''): Promise<Response> {
   return get(clusterUrl(cluster, rest), { headers: bearer(await operatorToken(cluster, 'viewer')) })
 }
 

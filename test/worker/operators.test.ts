@@ -5,7 +5,7 @@ import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/formats/stateme
 import { OPERATIONS } from '@baton/shared/wire/operations'
 import { describe, expect, test } from 'vitest'
 import { CLUSTERS, NETWORK } from './network.ts'
-import { act, bearer, eventsOf, OPERATION_BODIES, operatorToken } from './operator-client.ts'
+import { act, bearer, eventsOf, OPERATION_BODIES, operatorToken, view } from './operator-client.ts'
 import { clusterUrl, get, ORIGIN, TestNode } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
@@ -15,7 +15,7 @@ const UNAUTHENTICATED = { error: 'UNAUTHENTICATED', remedy: expect.stringContain
 const NAMES = Object.keys(OPERATION_BODIES) as OperatorAction['act'][]
 
 async function statusOf(cluster: ClusterId): Promise<unknown> {
-  return (await get(clusterUrl(cluster))).json()
+  return (await view(cluster)).json()
 }
 
 describe('permissions', () => {

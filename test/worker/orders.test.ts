@@ -25,7 +25,8 @@ import {
 } from './audited.ts'
 import { eventually } from './eventually.ts'
 import { CLUSTERS } from './network.ts'
-import { clusterUrl, get, TestNode } from './test-node.ts'
+import { view } from './operator-client.ts'
+import { TestNode } from './test-node.ts'
 
 let masters: readonly TestNode[]
 const master = (number: number) => masters[number - 1]!
@@ -230,6 +231,6 @@ test('[RG11] the log of the directory is one unbroken chain, also across restart
   expect(page.value.length).toBeGreaterThan(20)
   expect(brokenLink(sha256, page.value)).toBeNull()
   // Alarms start the other objects again. This file must not end while one of them still loads its modules.
-  const answers = masters.map(({ cluster }) => get(clusterUrl(cluster)))
+  const answers = masters.map(({ cluster }) => view(cluster))
   for (const { status } of await Promise.all(answers)) expect(status).toBe(200)
 })

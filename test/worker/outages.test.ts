@@ -17,7 +17,7 @@ function answers(call: () => Promise<unknown>): Promise<unknown[]> {
   const requests = [
     new Request(`${clusterUrl(C1)}/session`, { headers: { upgrade: 'websocket' } }),
     new Request(`${clusterUrl(C1)}/claims`, { method: 'POST', body, headers: { 'content-type': 'application/json' } }),
-    new Request(clusterUrl(C1)),
+    new Request(clusterUrl(C1, '/health')),
     new Request(`https://baton.example.org/v1/networks/${NETWORK}/masters`),
   ]
   return Promise.all(

@@ -7,8 +7,8 @@ import { expect, test } from 'vitest'
 import { CLOSE } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { join, makeToken, nodeSubject, revocationOf, sendNotice, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
-import { act, eventsOf, operatorToken } from './operator-client.ts'
-import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
+import { act, eventsOf, operatorToken, view } from './operator-client.ts'
+import { get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
 const fresh = () => clusters.next().value!
@@ -80,7 +80,7 @@ test('[ID1, ID8] during the window, old and new certificates open sessions; afte
   expect(await notices()).toEqual(expect.arrayContaining([...told.notices]))
   // The certificate expiries that the registry checks in elections have changed without a reconnect.
   const expiries = async () => {
-    const { nodes } = (await (await get(clusterUrl(cluster, '/nodes'))).json()) as { nodes: { expiresAt: number }[] }
+    const { nodes } = (await (await view(cluster, '/nodes')).json()) as { nodes: { expiresAt: number }[] }
     return nodes.map(({ expiresAt }) => expiresAt)
   }
   await expect.poll(expiries).toEqual([until, until, until])

@@ -5,8 +5,8 @@ import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { sendNotice } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK, POLICY } from './network.ts'
-import { eventsOf } from './operator-client.ts'
-import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
+import { eventsOf, view } from './operator-client.ts'
+import { get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
 const [C1, C2, C3, C4] = CLUSTERS
 
@@ -23,7 +23,7 @@ async function policyOf(
 }
 
 async function recorded(cluster: ClusterId): Promise<number> {
-  const answer = await get(`${clusterUrl(cluster)}/nodes`)
+  const answer = await view(cluster, '/nodes')
   return ((await answer.json()) as { recordedPolicy: number }).recordedPolicy
 }
 

@@ -14,7 +14,7 @@ import { makeToken, nodeSubject, revocationOf, tokenNode } from './identity-fixt
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
 import { act, view } from './operator-client.ts'
 import { stopClock } from './stopped-clock.ts'
-import { clusterUrl, get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
+import { get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
 const fresh = () => clusters.next().value!
@@ -104,7 +104,7 @@ test('[RG8] a restored registry is frozen by what the directory knows, before an
   const { copy } = await switched(cluster)
   await putBack(cluster, copy)
   await eventually(async () => {
-    const status = await (await get(clusterUrl(cluster))).json<{ state: { epoch: number; frozen: string | null } }>()
+    const status = await (await view(cluster)).json<{ state: { epoch: number; frozen: string | null } }>()
     expect(status.state).toMatchObject({
       epoch: 1,
       frozen: 'directory: it has a grant with a higher token than the recorded one',

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { CLOSE } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { makeToken, nodeSubject, post, revocationOf, sendNotice, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
-import { act, bearer, eventsOf, operatorToken } from './operator-client.ts'
+import { act, bearer, eventsOf, operatorToken, view } from './operator-client.ts'
 import { clusterUrl, get, TestNode, threeNodes } from './test-node.ts'
 
 const [C1, C2, C3, C4, C5, C6, C7, C8] = CLUSTERS
@@ -130,7 +130,7 @@ test('[ID8] the authority countersigns a renewal, and the node opens its next se
   const { certificate } = (await answer.json()) as { certificate: TestNode['certificate'] }
   Object.assign(node, { certificate })
   expect((await node.connect()).state?.members[0]?.certificate).toBe(certificate)
-  const { nodes } = (await (await get(clusterUrl(C7, '/nodes'))).json()) as { nodes: object[] }
+  const { nodes } = (await (await view(C7, '/nodes')).json()) as { nodes: object[] }
   expect(nodes).toMatchObject([{ node: node.node, expiresAt, role: 'master', session: 'open', revoked: false }])
 })
 

@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest'
 import { allMasters } from './audited.ts'
 import { eventually } from './eventually.ts'
-import { NETWORK } from './network.ts'
+import { CLUSTERS, NETWORK } from './network.ts'
+import { bearer, operatorToken } from './operator-client.ts'
 import { get, ORIGIN, TestNode } from './test-node.ts'
 
 test('[SP2, SP3] the control plane moves a stranded master to the side where its vote completes a quorum, and no other', async () => {
@@ -40,7 +41,8 @@ test('[SP2, SP3] the control plane moves a stranded master to the side where its
   // Anybody may ask.
   await eventually(async () => {
     await report()
-    const told = await (await get(`${ORIGIN}/v1/networks/${NETWORK}/split`)).json()
+    const headers = bearer(await operatorToken(CLUSTERS[0], 'viewer'))
+    const told = await (await get(`${ORIGIN}/v1/networks/${NETWORK}/split`, { headers })).json()
     expect(told).toMatchObject({ split: { state: 'stalls', running: expect.arrayContaining([first.node]) } })
   })
   // A move is dropped after `LIMITS.splitMoveMs`, and is then ordered again under another id.

@@ -67,6 +67,13 @@ const OF_COMMANDS = [
     'false',
   ),
   mutant(
+    'first-signature-unordered',
+    'a cluster that has never signed needs no order if the chain shows no vote of the validator',
+    GATE,
+    "if (isFirst) return { kind: 'not-adopted' }",
+    '',
+  ),
+  mutant(
     'order-checked-once',
     'a master does not read the chain again while it waits for a declared height',
     GATE,

@@ -66,6 +66,7 @@ export interface RunOptions {
 /** How long the first messages of a network are disturbed, in seeds with `firstStart`, and how long it may then take to start by itself. */
 const FIRST_START_MS = 5_000
 const FOUNDED_WITHIN_MS = 30_000
+const ADOPTED_AFTER_MS = 500
 
 export function run(spec: RunSpec, options: RunOptions = {}): RunResult {
   return withBounds(spec, () => runWorld(spec, options))
@@ -140,6 +141,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     clients.start()
     if (spec.hasReaders === true) clients.read(new Random(seed * 16 + 15))
     if (spec.rules4 === true && spec.givesUp === undefined) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
+    if (spec.validator === true && seed % 2 === 0) engines!.adoptLate(stage.hosts[0]!.cluster, ADOPTED_AFTER_MS)
     engines?.start()
     // SG9: a cluster that has never signed needs an operator after a lost log.
     if (spec.validator === true) world.run(FOUNDED_WITHIN_MS, () => engines!.signedHeights.size > 0)

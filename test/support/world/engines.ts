@@ -6,6 +6,7 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import {
+  LAST_ROUND,
   type SignAnswer,
   type SignedChain,
   SignGate,
@@ -66,6 +67,8 @@ export class Engines {
   #requests = 0
   /** Hosts whose engine is not in step. */
   readonly behind = new Set<Host>()
+  /** SG3: the last height of the signer before the cluster, and when the operator names it. A new chain has no such signer. */
+  #adoption = { height: 0, at: 0 }
   /** The chain stands until then, and no engine has noticed. */
   standsUntil = 0
   /** Hosts whose engine lacks so many blocks, and does not notice. */
@@ -133,6 +136,12 @@ export class Engines {
     this.signElsewhere(cluster, 0)
     const chain = Object.assign(this.#chain(cluster), { hasOtherSigner: true })
     return () => void Object.assign(chain, { hasOtherSigner: false })
+  }
+
+  /** A slow signer has voted at the first height, which no block shows yet. The operator adopts the validator only after some time. */
+  adoptLate(cluster: ClusterId, afterMs: number): void {
+    this.#world.watch.signedElsewhere(cluster, 1)
+    this.#adoption = { height: 1, at: this.#world.now + afterMs }
   }
 
   /** The height that the chain is deciding. */
@@ -252,7 +261,8 @@ export class Engines {
         return this.#world.now - (dates.get(height - 1) ?? 0) >= STALLED_MS
       },
       // The operator's word is there only while it is true.
-      order: () => (signStateOf(host.state).lost && !this.#isFenced(host) ? null : process.order),
+      order: () =>
+        signStateOf(host.state).lost && !this.#isFenced(host) ? null : (process.order ?? this.#firstOrder(host)),
       fork: () => null,
       chainIdBlockers: () => ({ older: [], away: [] }),
       signedInFile: () => null,
@@ -261,6 +271,14 @@ export class Engines {
     const process: SignerProcess = { life: host.life, gate, waiting: new Map(), order: null }
     this.#processes.set(host, process)
     return process
+  }
+
+  /** SG3: the order before the first signature. The operator gives it on each master, for as long as it is true. */
+  #firstOrder({ cluster, state }: Host): SignedUpTo | null {
+    const [{ height, at }, { last, lost }, { now, watch }] = [this.#adoption, signStateOf(state), this.#world]
+    const isTrue =
+      last === null && !lost && watch.signedHeight(cluster) === 0 && this.#chain(cluster).signedElsewhere === 0
+    return isTrue && now >= at ? { place: { height, round: LAST_ROUND, step: 'precommit' }, at: now } : null
   }
 
   /** RG6: no earlier master can sign any more. A network of one cluster has nobody who would tell such a master that it is replaced. */

@@ -348,18 +348,48 @@ describe('a changed file', () => {
     expect((await secure('/v1/status')).status).toBe(200)
   })
 
-  test('[API13] a list of tokens counts when it stays as it is, also an empty one, but not while it is gone', async () => {
+  test('[API13] a list of tokens counts when it stays as it is, also an empty one, and no token counts while it is gone', async () => {
     await serve({ tokens: TOKENS })
     const file = join(folder, 'tokens')
     rmSync(file)
     await access.look()
     expect(obstacle).toBe(`${file} cannot be used: no such file`)
-    expect((await ask('/v1/status', bearer(TOKEN))).status).toBe(200)
+    expect((await ask('/v1/status', bearer(TOKEN))).status).toBe(401)
+    logged = []
     writeFileSync(file, '', { mode: 0o600 })
     await access.look()
     expect((await ask('/v1/status', bearer(TOKEN))).status).toBe(401)
     expect(obstacle).toBeNull()
     expect(logged).toMatchObject([{ event: 'api-files-read' }, { event: 'api-file-doubtful' }])
+  })
+
+  test.each([
+    ['a line without a name', `a-successor-without-a-name\r\nprometheus ${HASHED}\r\n`],
+    ['a byte that is no text', Buffer.from(`caf\xe9\nprometheus ${HASHED}\n`, 'latin1')],
+  ])('[API13] a withdrawn token ends although its file has %s, and the good lines count', async (_, content) => {
+    await serve({ tokens: TOKENS })
+    writeFileSync(join(folder, 'tokens'), content)
+    for (const _ of [1, 2]) {
+      await access.look()
+      const asked = [TOKEN, 'a-successor-without-a-name', HASHED].map((token) => ask('/v1/status', bearer(token)))
+      expect((await Promise.all(asked)).map(({ status }) => status)).toEqual([401, 401, 200])
+      expect(obstacle).toContain('tokens cannot be used')
+    }
+  })
+
+  test('[API13] an authority that has left a damaged list ends, and without a good one nobody comes in', async () => {
+    const leaving = await makeAuthority('leaving')
+    await serve({ ...issued, clientAuthority: `${authority.ca}\n${leaving.ca}` })
+    const own = await authority.issue('stays')
+    const [stays, goes] = [await keptOpen(own), await keptOpen(await leaving.issue('goes'))]
+    writeFileSync(join(folder, 'clientAuthority'), `${authority.ca}\n${leaving.ca.slice(0, 300)}`)
+    await access.look()
+    await goes.closed
+    expect([await stays.get(), obstacle]).toEqual([200, expect.stringContaining('cut off')])
+    writeFileSync(join(folder, 'clientAuthority'), 'nothing')
+    await access.look()
+    await stays.closed
+    expect((await secure('/v1/status', { cert: own.certificate, key: own.key })).status).toBe(401)
   })
 
   test('[HO4] a watch that follows another one goes on with its texts, whatever the files contain', async () => {

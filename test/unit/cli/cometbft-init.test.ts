@@ -57,7 +57,7 @@ beforeEach(() => {
 afterEach(() => rmSync(path, { recursive: true }))
 
 test('[CLI27] each host gets the settings and peers of the validator, with keys and ports of its own', async () => {
-  await init()
+  await init({ wholeKey: true })
   const text = read('out/nodes/n2/engine/config/config.toml')
   expect(text).toContain('# Our sentry.')
   const peers = /^s@sentry:1,\w{40}@a.example.org:7102,\w{40}@\[2001:db8::1\]:7102,\w{40}@a.example.org:26656$/
@@ -106,13 +106,13 @@ test.each([
   ['shows it', JSON.parse(KEY).address],
   ['does not answer', null],
 ])('[CLI27] the key of a remote signer is taken if the daemon %s', async (_what, shown) => {
-  await init({ key: await signsRemotely(shown) })
+  await init({ key: await signsRemotely(shown), wholeKey: true })
   expect(read('out/nodes/n1/validator.key.json')).toBe(KEY)
   expect(parse(read('out/nodes/n1/engine/config/config.toml')).priv_validator_laddr).toBe('')
 })
 
 test('[CLI27] signers apart from their daemons: each reaches its own, and no daemon gets the key', async () => {
-  await init({ daemons: ['10.0.0.1', '10.0.0.2:26656', 'fd00::3'], trustNetwork: true })
+  await init({ daemons: ['10.0.0.1', '10.0.0.2:26656', 'fd00::3'], trustNetwork: true, wholeKey: true })
   const engine = { signer: '10.0.0.2:26659', rpc: 'http://10.0.0.2:26657', chain: 'main', trustNetwork: true }
   expect(parse(read('out/nodes/n2/baton.toml'))).toMatchObject({ engine })
   expect(parse(read('out/daemons/n2/config/config.toml'))).toMatchObject({
@@ -135,9 +135,22 @@ test('[CLI27] without a control plane, certificates and token end together, afte
   expect(payloadOf('out/owners/operator.token').expiresAt).toBe(expiresAt)
 })
 
+function publicKeyFile(): string {
+  write('public.json', JSON.stringify(PUBLIC))
+  return join(path, 'public.json')
+}
+
+test('[CLI27] two hosts cannot hold shares, so they get the whole key', async () => {
+  await init({ hosts: ['a', 'b'], authorityUrl: 'https://baton.example.org' })
+  expect(read('out/nodes/n1/validator.key.json')).toBe(KEY)
+})
+
 test.each<readonly [string, () => Promise<void>]>([
-  ['has a remote signer', () => signsRemotely(null).then(() => init())],
-  ['votes as AB12', async () => init({ key: await signsRemotely('AB12') })],
+  ['has a remote signer', () => signsRemotely(null).then(() => init({ wholeKey: true }))],
+  ['votes as AB12', async () => init({ key: await signsRemotely('AB12'), wholeKey: true })],
+  ['votes as AB12', async () => init({ key: await signsRemotely('AB12').then(publicKeyFile) })],
+  ['--whole-key puts the key on every host', () => init({ wholeKey: true, shares: true })],
+  ['unencrypted', () => init({ authorityUrl: 'http://baton.example.org' })],
   ['would get votes signed', () => init({ daemons: ['d1', 'd2', 'd3'] })],
   ['and --daemons 2', () => init({ daemons: ['d1', 'd2'], trustNetwork: true })],
   ['the same ports of b.example.org', () => init({ daemons: ['d1', 'b.example.org:7101', 'd3'], trustNetwork: true })],
@@ -150,7 +163,7 @@ test.each<readonly [string, () => Promise<void>]>([
   ['cannot decide by a majority', () => init({ hosts: ['a', 'b'] })],
   ['the same ports', () => init({ hosts: ['a', 'b', 'a:7104'] })],
   ['neither a host name', () => init({ hosts: ['a', 'b', 'c d'] })],
-  ['has no validator', () => Promise.resolve(remove('old')).then(() => init())],
+  ['has no validator', () => Promise.resolve(remove('old')).then(() => init({ wholeKey: true }))],
   ['genesis.json', () => Promise.resolve(remove('old/config/genesis.json')).then(() => init())],
 ])('[CLI27] nothing is written, and the error says: %s', async (why, typed) => {
   await expect(typed()).rejects.toThrow(why)
@@ -242,9 +255,9 @@ test.each([
   ['show-validator', JSON.stringify(PUBLIC)],
   ['show-validator of the Cosmos SDK', JSON.stringify({ '@type': '/cosmos.crypto.ed25519.PubKey', key: PUBLIC.value })],
   ['a shard of Horcrux', horcruxShards(KEY, 2, 3)[0]!],
-])('[CLI27, SH5] with --shares, no node gets the key, and each gets the public key from %s', async (_, text) => {
+])('[CLI27, SH5] from three hosts on, no node gets the key, and each gets the public key from %s', async (_, text) => {
   if (text !== null) write('public.json', text)
-  await init({ shares: true, ...(text !== null && { key: join(path, 'public.json') }) })
+  await init({ ...(text !== null && { key: join(path, 'public.json') }) })
   expect(parse(read('out/nodes/n2/baton.toml'))).toMatchObject({ engine: { publicKey: PUBLIC.value } })
   expect(
     globSync('out/**/*.json', { cwd: path }).filter((file) => read(file).includes(JSON.parse(KEY).priv_key.value)),
@@ -255,7 +268,7 @@ test.each(['cometbft/PubKeyMlDsa65', 'tendermint/PubKeySecp256k1'])(
   '[CLI27] a key of type %s is refused with its cause',
   async (type) => {
     write('old/secret.json', JSON.stringify({ pub_key: { ...PUBLIC, type }, priv_key: { ...PUBLIC, type } }))
-    for (const options of [{}, { shares: true }] as const)
+    for (const options of [{}, { wholeKey: true }] as const)
       await expect(init(options)).rejects.toThrow(`has a key of type ${type}`)
   },
 )

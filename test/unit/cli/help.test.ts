@@ -29,8 +29,10 @@ test('the help of `baton` names every command under what it is for, and describe
 })
 
 test('the help marks required options, and shows them first', () => {
-  const options = helpOf(program.commands.find((command) => command.name() === 'run')!).split('Options:\n')[1]!
-  expect(options).toMatch(/^ +--config <file> .*\(required\)\n/)
+  const options = (name: string) =>
+    helpOf(everyCommand(program).find((command) => command.name() === name)!).split('Options:\n')[1]!
+  expect(options('assemble')).toMatch(/^ +--\S+ <\w+> (?:(?!\n {2}-).)*\(required\)\n/s)
+  expect(options('run')).not.toContain('(required)')
 })
 
 test('the examples in the help are valid commands', () => {

@@ -123,14 +123,19 @@ test('the address of a webhook is in no file for version control', () => {
   expect(readFileSync(join(out, 'node-no.yaml'), 'utf8')).not.toContain('example.org/$(x)')
 })
 
-test('a node that only dials gets no load balancer, and an API without tokens is not opened without a word', () => {
+test('a node that only dials gets no load balancer, and its API is closed although it has listened on loopback', () => {
   const file = join(folderOf('1e3'), 'baton.toml')
   const before = readFileSync(file, 'utf8')
   onTestFinished(() => put(file, before))
-  put(file, stringify({ ...parse(before), links: { dialOnly: true } }))
+  put(file, stringify({ ...parse(before), api: {}, links: { dialOnly: true } }))
   const printed = vi.mocked(process.stdout.write).mockClear()
-  expect(written(['1e3']).find('Service', 'baton-1e3-peers')).toBeUndefined()
-  expect(printed.mock.calls.join()).toMatch(/asks for no token.*gets no load balancer/s)
+  const { find } = written(['1e3'])
+  expect(find('Service', 'baton-1e3-peers')).toBeUndefined()
+  expect(printed.mock.calls.join()).toContain('gets no load balancer')
+  expect(parse(find('ConfigMap', 'baton-1e3').data['baton.toml']).api).toMatchObject({
+    tls: true,
+    tokens: 'api.tokens',
+  })
 })
 
 test('a node with a share of a key is refused', () => {
@@ -229,7 +234,11 @@ test('the kustomization lists only files for version control, and the command sa
   const printed = vi.mocked(process.stdout.write).mockClear()
   const { out } = written(['no'])
   const read = (name: string) => readFileSync(join(out, name), 'utf8')
-  expect(parseYaml(read('kustomization.yaml')).resources).toEqual(['node-no.yaml', 'cluster-on.yaml'])
+  expect(parseYaml(read('kustomization.yaml')).resources).toEqual([
+    'node-no.yaml',
+    'cluster-on.yaml',
+    'network-policy.yaml',
+  ])
   expect(read('.gitignore')).toBe('secrets.yaml\n')
   expect(printed.mock.calls.join()).toContain(`kubectl apply --server-side -f ${out}/secrets.yaml`)
 })

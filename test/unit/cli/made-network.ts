@@ -21,7 +21,7 @@ export function madeNetwork(): (...path: string[]) => string {
       '--out',
       join(folder, 'net'),
       '--authority-url',
-      'http://a:1',
+      'https://a:1',
     ]
     expect(await runBaton(init)).toMatchObject({ status: 0 })
   }, TIMEOUT_MS)

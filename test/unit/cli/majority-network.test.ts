@@ -20,10 +20,10 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const init = (out: string, ...more: string[]) =>
   runBaton(
-    ...['network', 'init', '--network', 'trade', '--out', join(folder, out), '--authority-url', 'http://a:1'],
+    ...['network', 'init', '--network', 'trade', '--out', join(folder, out), '--authority-url', 'https://a:1'],
     ...more,
   )
-const AT = ['--authority-url', 'http://a:1', '--owner-key'] as const
+const AT = ['--authority-url', 'https://a:1', '--owner-key'] as const
 
 describe('a network with clusters that have arbiter nodes', { timeout: TIMEOUT_MS }, () => {
   beforeAll(async () => {

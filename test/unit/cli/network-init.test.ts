@@ -74,7 +74,7 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
   it('[NW5] reads these weights from a file', async () => {
     const file = join(folder, 'audit.json')
     writeFileSync(file, '{"missedInARow": 50}')
-    const named = ['--network', 'trade', '--authority-url', 'http://a:1', '--audit', file]
+    const named = ['--network', 'trade', '--authority-url', 'https://a:1', '--audit', file]
     const done = await runBaton(['network', 'init', ...named, '--out', join(folder, 'made')])
     expect(done.status, done.stderr).toBe(0)
     const genesis = JSON.parse(readFileSync(join(folder, 'made', 'genesis.json'), 'utf8'))

@@ -144,18 +144,19 @@ test('[CLI3, ID1, LE13] an owner rotates its key on a machine without a network,
   const asked = edge.requests
 
   // With the wrong key, nothing is written.
-  const bundle = ['--owner-changes', 'known.jws', '--minter-out', 'minter.jsonl', '--out', 'rotation.jws']
+  const bundle = ['--owner-changes', 'known.jws', '--out', 'rotation.jws']
   const wrong = await rotate('--owner-key', 'owners/c2.key.pem', ...bundle)
   expect(wrong.stderr).toContain('is not the current owner key of cluster c1')
   const dry = await rotate('--owner-key', 'owners/c1.key.pem', ...bundle, '--dry-run')
   expect(dry).toMatchObject({ status: 0, stdout: expect.stringContaining('dry run') })
-  expect([existsSync(at('rotation.jws')), existsSync(at('minter.jsonl'))]).toEqual([false, false])
+  expect(existsSync(at('rotation.jws'))).toBe(false)
 
   const signed = await rotate('--owner-key', 'owners/c1.key.pem', ...bundle)
   expect(signed).toMatchObject({ status: 0, stdout: expect.stringContaining('nothing sent') })
   expect(signed.stderr).toMatch(/^--window: the old key is valid until .*\n$/)
   expect(signed.stdout).toContain('baton node send rotation.jws')
   const lines = readFileSync(at('rotation.jws'), 'utf8').trim().split('\n')
+  const transaction = lines.pop()!.replace('transaction:', '')
   expect(lines.map(typeOf)).toEqual([STATEMENT_TYPES.ownerRotation, STATEMENT_TYPES.revocation])
   expect((await verifyStatement('revocation', lines[1]!, [next.publicKey])).ok).toBe(true)
   expect((await rotate('--owner-key', 'owners/c1.key.pem', ...bundle)).stderr).toContain('exists: nothing was written')
@@ -164,11 +165,16 @@ test('[CLI3, ID1, LE13] an owner rotates its key on a machine without a network,
   const send = ['node', 'send', 'rotation.jws', '--authority-url', url]
   expect((await baton(...send)).stderr).toContain('give --out FILE for the recorded change')
   expect([edge.requests, edge.kept.length]).toEqual([asked, 1])
-  expect(await succeeds(...send, '--out', 'changes.jws')).toMatch(/^ownerRotation .* sent\nrevocation .* sent\n/)
+  // No node runs, so the ledger keeps the old key.
+  async function sentByHalf(): Promise<string> {
+    const { status, stdout, stderr } = await baton(...send, '--out', 'changes.jws')
+    expect(status).not.toBe(0)
+    expect(stderr).toMatch(/but the ledger does not.*keep the old key/s)
+    return stdout
+  }
+  expect(await sentByHalf()).toMatch(/^ownerRotation .* sent\nrevocation .* sent\n/)
   // A second run, as after a crash, changes nothing.
-  expect(await succeeds(...send, '--out', 'changes.jws')).toMatch(
-    /^ownerRotation .* already known\nrevocation .* known/,
-  )
+  expect(await sentByHalf()).toMatch(/^ownerRotation .* already known\nrevocation .* known/)
   expect(readFileSync(at('changes.jws'), 'utf8').trim().split('\n')).toHaveLength(1)
   expect(edge.kept).toHaveLength(3)
   expect(presentOwnerKeys(edge.book.trust, C1)).toEqual([next.publicKey])
@@ -176,8 +182,7 @@ test('[CLI3, ID1, LE13] an owner rotates its key on a machine without a network,
   await succeeds(...token, '--owner-key', 'next.jwk', '--owner-changes', 'changes.jws', '--out', 'ann.token')
 
   // The transaction for the ledger is signed with the old key, names the new one, and would be accepted.
-  const { signed: text } = JSON.parse(readFileSync(at('minter.jsonl'), 'utf8')) as { signed: string }
-  const decoded = decodeSigned(sha256, fromBase64Url(text)!)
+  const decoded = decodeSigned(sha256, fromBase64Url(transaction)!)
   const action = { kind: 'replace-minter', to: next.publicKey }
   expect(decoded).toMatchObject({ value: { transaction: { network: 'trade', sender: owner.publicKey, action } } })
   if (decoded.ok) {

@@ -32,8 +32,8 @@ test('[CLI31] an option without effect is named, and refused only if less would 
     /--key has no effect together with --join-token.*status 64/s,
   )
   const rotate = '--cluster c1 --out x --minter-until 9'
-  expect(await parsed('owner rotate-key', rotate)).toContain('--minter-until has no effect without --minter-out')
-  expect(await parsed('owner rotate-key', `${rotate} --minter-out y`)).toBe('')
+  expect(await parsed('owner rotate-key', `${rotate} --url a`)).toContain('--url has no effect without --authority-url')
+  expect(await parsed('owner rotate-key', rotate)).toBe('')
   const program = await buildProgram(['status'])
   for (const [name, relations] of Object.entries(RELATIONS)) {
     const known = find(program, name).options.map(({ long }) => long)

@@ -29,14 +29,14 @@ describe('[api]', () => {
     ['127.0.0.1:7101', false],
     ['0.0.0.0:7101', true],
   ])(
-    '[API11] a new configuration for %s refuses unknown names, and recommends TLS only for other hosts',
-    (api, recommends) => {
+    '[API11] a new configuration for %s refuses unknown names, and is closed only if other hosts reach it',
+    (api, isClosed) => {
       const at = { peer: '10.0.0.1:7100', api }
       const addresses = { listen: at, advertise: { ...at, api: '10.0.0.1:7101' } }
       const place = { network: 'trade', node: 'c1-n1', cluster: 'c1', site: 'x', priority: 1 }
       const text = configText({ ...place, addresses, authorityUrl: 'http://127.0.0.1:1', peers: [], settings: {} })
       expect(text).toContain('names = []')
-      expect(text.includes('certificate, key (TLS) and tokens')).toBe(recommends)
+      for (const line of ['\ntls = true\n', '\ntokens = "api.tokens"\n']) expect(text.includes(line)).toBe(isClosed)
     },
   )
 
@@ -46,7 +46,10 @@ describe('[api]', () => {
 
   test.each([
     [['certificate = "api.crt"'], '31: api.certificate = "api.crt" needs api.key, its private key'],
-    [['clientAuthority = "api.crt"'], '31: api.clientAuthority = "api.crt" needs TLS: set api.certificate and api.key'],
+    [
+      ['clientAuthority = "api.crt"'],
+      '31: api.clientAuthority = "api.crt" needs TLS: set api.tls = true, or api.certificate and api.key',
+    ],
     [['tokens = "no"'], '31: api.tokens = "no" cannot be read: no such file (/no)'],
     [
       ['names = ["host:7101"]'],

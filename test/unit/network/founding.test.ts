@@ -213,7 +213,7 @@ test('[FO3] the fingerprint also covers what genesis lacks, and only the whole o
   const others = [
     { ...founding, members: [C1, C2, C3, moved] },
     assembled(FOUR, { authorityUrl: 'https://other.example.org' }),
-    assembled(FOUR, { ledgerSettings: { 'unknown-keys': 0 } }),
+    assembled(FOUR, { ledgerSettings: { 'unknown-keys': 1 } }),
   ]
   const fingerprint = fingerprintOf(founding)
   expect(fingerprint).toMatch(/^([0-9a-f]{6}-){7}[0-9a-f]{6}$/)

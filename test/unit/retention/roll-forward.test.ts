@@ -17,7 +17,7 @@ import { IS_BACKUP } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { ASIDES_MAX, lockForAside, setDatabaseAside } from '../../../node-runtime/src/daemon/store/set-aside.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
-import { type VerifiedFolder, verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
+import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
 import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
@@ -172,8 +172,8 @@ describe.each(WITH_VERSION_4)('the files of version $version', SLOWLY, (release)
     const why = expect.stringContaining(`the module ${second!.module}`)
     expect(await started(config)).toMatchObject({ tip: { height: second!.from - 1 }, why })
     install(config.dataFolder, readInstalled(node.dataFolder, second!.module))
-    const [last] = (release.ledger.printed.backup as VerifiedFolder).results
-    expect(await started(config)).toMatchObject({ tip: last!, why: null })
+    const { height, result } = (release.ledger.printed.archive as { last: { height: number; result: string } }).last
+    expect(await started(config)).toMatchObject({ tip: { height, result }, why: null })
   })
 
   test('[AR5] a backup is known as one, and rolls forward to the chain of its node', async () => {

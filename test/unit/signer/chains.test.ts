@@ -21,7 +21,8 @@ const at = (height: number): SignPlace => ({ height, round: 0, step: 'precommit'
 class Validator {
   readonly world = settledWorld({ clusters: 1, nodes: 3, signs: true })
   fork: Fork | null = null
-  order: SignedUpTo | null = null
+  /** SG3: the first signature needs an order. */
+  order: SignedUpTo | null = { place: at(0), at: NOW }
   inFile: SignPlace | null = null
   unread = { older: [] as string[], away: [] as string[] }
   /** The last block with a vote of the validator, in whichever chain. */
@@ -183,13 +184,17 @@ test('[SG11] the states of the last chains are kept', () => {
 })
 
 test('[SG11] a height far above the chain is not recorded, from an order or from a file, and the next order replaces it', () => {
-  for (const mistake of [{ order: { place: at(12_000), at: NOW } }, { inFile: at(12_000) }]) {
+  for (const [mistake, why] of [
+    [{ order: { place: at(12_000), at: NOW } }, 'names height 12000 as signed, and the chain is only at 1201'],
+    [{ order: null, inFile: at(12_000) }, 'run baton cometbft adopt'],
+  ] as const) {
     const validator = new Validator()
     Object.assign(validator, mistake)
-    expect(validator.ask('a', 1_201)).toContain('names height 12000 as signed, and the chain is only at 1201')
+    expect(validator.ask('a', 1_201)).toContain(why)
     expect(validator.state).toEqual(NOTHING_SIGNED)
     validator.order = { place: at(1_200), at: NOW }
     expect(validator.ask('a', 1_201)).toBeNull()
+    expect(validator.state.last?.height).toBe(1_201)
   }
 })
 

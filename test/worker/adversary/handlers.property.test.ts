@@ -18,7 +18,8 @@ import { accusation, directory, eventsOf, findingsOf, RIGHT, reportOf, twoVotes 
 import { eventually } from '../eventually.ts'
 import { revocationOf } from '../identity-fixture.ts'
 import { CLUSTERS, keyOf, testGenesis } from '../network.ts'
-import { clusterUrl, get, TestNode, threeNodes } from '../test-node.ts'
+import { view } from '../operator-client.ts'
+import { TestNode, threeNodes } from '../test-node.ts'
 import { source } from './cast.ts'
 import { durable, settled } from './scene.ts'
 import { expectCode, expectNoErrors, refusalsOf, type Signed, spoiltFrame, way } from './spoilt.ts'
@@ -49,7 +50,7 @@ async function mastersListed(): Promise<readonly string[]> {
 }
 
 async function nodesOf(cluster: ClusterId): Promise<readonly string[]> {
-  const { state } = await (await get(clusterUrl(cluster))).json<{ state: { members: { node: string }[] } }>()
+  const { state } = await (await view(cluster)).json<{ state: { members: { node: string }[] } }>()
   return state.members.map(({ node }) => node)
 }
 

@@ -18,7 +18,7 @@ import { exchangeLeaves, type Mutation, mutateText, mutateTree, mutations } from
 import { eventually } from '../eventually.ts'
 import { ArbiterNodes } from '../majority-fixture.ts'
 import { ARBITER_NODES, keyOf, OWN_ARBITER, testGenesis } from '../network.ts'
-import { act, bearer, OPERATION_BODIES, operatorToken } from '../operator-client.ts'
+import { act, bearer, OPERATION_BODIES, operatorToken, view } from '../operator-client.ts'
 import { clusterUrl, get, TestNode } from '../test-node.ts'
 import { EVENTS, nested, nextValue, OUTCOMES, spoiltMirror, TELLS } from './mirror-samples.ts'
 import { durable, lastSeq, settled, toldAfter } from './scene.ts'
@@ -198,7 +198,7 @@ test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it 
 async function leave(): Promise<void> {
   registered.disconnect()
   await eventually(async () => {
-    const { heard } = await (await get(clusterUrl(OWN_ARBITER))).json<{ heard: { node: string; session: string }[] }>()
+    const { heard } = await (await view(OWN_ARBITER)).json<{ heard: { node: string; session: string }[] }>()
     if (heard.some(({ session }) => session === 'open')) throw new Error(JSON.stringify(heard))
   })
 }

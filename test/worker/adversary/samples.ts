@@ -10,8 +10,8 @@ import { clusterNamed, ProvenChanges } from '../../support/samples/proven-change
 import { findingsOf, reportOf } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, tokenNode } from '../identity-fixture.ts'
 import { CLUSTERS, NETWORK, POLICY, testGenesis } from '../network.ts'
-import { bearer, OPERATION_BODIES, operatorToken } from '../operator-client.ts'
-import { get, ORIGIN, TestNode } from '../test-node.ts'
+import { bearer, OPERATION_BODIES, operatorToken, view } from '../operator-client.ts'
+import { TestNode } from '../test-node.ts'
 
 export const [ASKED, OPERATED, SPOKEN, REPORTED] = CLUSTERS as unknown as [ClusterId, ClusterId, ClusterId, ClusterId]
 
@@ -32,7 +32,7 @@ const asked = of(ASKED)
 /** A master with the authority's current state, which claims and reshapes must refer to. */
 export async function current(cluster: ClusterId): Promise<TestNode> {
   const master = await TestNode.make(cluster, 'a')
-  const status = await (await get(`${ORIGIN}${of(cluster)}`)).json<{ state: RegistryView }>()
+  const status = await (await view(cluster)).json<{ state: RegistryView }>()
   master.state = status.state
   return master
 }
@@ -69,7 +69,7 @@ export const ROUTES: Readonly<Record<string, () => Promise<Sample>>> = {
   'GET /openapi.json': fetched('/openapi.json'),
   'GET /v1/networks/:network': fetched(network),
   'GET /v1/networks/:network/masters': fetched(`${network}/masters`, { headers: { 'if-none-match': '"x"' } }),
-  'GET /v1/networks/:network/split': fetched(`${network}/split`),
+  'GET /v1/networks/:network/split': seen(`${network}/split`),
   'GET /v1/networks/:network/events': seen(`${network}/events`, { query: { after: '0', limit: '5' } }),
   'GET /v1/networks/:network/events/newest': seen(`${network}/events/newest`, {
     query: { kind: 'master', limit: '5' },
@@ -83,9 +83,10 @@ export const ROUTES: Readonly<Record<string, () => Promise<Sample>>> = {
   }),
   'GET /v1/networks/:network/clusters/:cluster/switches': seen(`${asked}/switches`, { query: { before: '9' } }),
   'GET /v1/networks/:network/metrics': seen(`${network}/metrics`),
-  'GET /v1/networks/:network/clusters/:cluster': fetched(asked),
+  'GET /v1/networks/:network/clusters/:cluster': seen(asked),
+  'GET /v1/networks/:network/clusters/:cluster/health': fetched(`${asked}/health`),
   'GET /v1/networks/:network/clusters/:cluster/events': seen(`${asked}/events`, { query: { after: '0', limit: '5' } }),
-  'GET /v1/networks/:network/clusters/:cluster/nodes': fetched(`${asked}/nodes`),
+  'GET /v1/networks/:network/clusters/:cluster/nodes': seen(`${asked}/nodes`),
   'GET /v1/networks/:network/clusters/:cluster/explain': seen(`${asked}/explain`),
   'GET /v1/networks/:network/clusters/:cluster/metrics': seen(`${asked}/metrics`),
   'GET /v1/networks/:network/clusters/:cluster/session': fetched(`${asked}/session`, {

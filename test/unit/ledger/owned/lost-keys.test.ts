@@ -314,3 +314,15 @@ test('[LE21, LE2] these actions and fields need version 3, and their encodings m
   expect(needsLaterRules([asset(), give(recovery)], 2)).toBeNull()
   expectGolden('ledger-lost-keys', vectors)
 })
+
+test('[LE25] a node takes no expulsion that would free a key from its guardian before a freeze', () => {
+  const scene = new Scene({}, 4)
+  scene.send(OWNER1, admit(C1, ALICE), admit(C1, BOB))
+  scene.send(OWNER2, admit(C2, ALICE))
+  const proposed = { kind: 'propose', actions: [expel(C1, ALICE)], until: 90 as Height } as const
+  for (const action of [expel(C1, ALICE), proposed]) expect(scene.refusal(OWNER1, action)).toBe('NOT_FROZEN')
+  expect(scene.refusal(OWNER2, expel(C2, ALICE))).toBeNull()
+  expect(scene.refusal(BOB, expel(C1, BOB))).toBeNull()
+  expect(scene.send(OWNER1, freeze(ALICE)).ok).toBe(true)
+  expect(scene.refusal(OWNER1, expel(C1, ALICE))).toBeNull()
+})

@@ -50,6 +50,12 @@ export class Scene {
     return this.#execute({ ...this.#head(sender), genesis: '0'.repeat(64) as Hash, until: 1e6 as Height, actions })
   }
 
+  /** Whether a node would take the transaction: null, or the code of its refusal. */
+  refusal(sender: PublicKey, action: OwnedAction): string | null {
+    const checked = this.#ledger.check({ ...this.#head(sender), action }, { ...this.view, rules: this.rules })
+    return checked.ok ? null : checked.code
+  }
+
   sendFormat1(sender: PublicKey, action: Action): Receipt {
     return this.#execute({ ...this.#head(sender), action })
   }
