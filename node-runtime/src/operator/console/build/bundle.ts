@@ -64,18 +64,22 @@ const smallZod: Plugin = {
   },
 }
 
-/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. */
+/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. The page shows no remedy of the client library either. */
 const usedMembers: Plugin = {
   name: 'used-members',
   setup({ onLoad }) {
     const limits: Readonly<Record<string, unknown>> = LIMITS
     onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
       loader: path.endsWith('x') ? 'tsx' : 'ts',
-      contents: readFileSync(path, 'utf8').replace(/\bLIMITS\.(\w+)/g, (all, name) =>
+      contents: withoutRemedies(path, readFileSync(path, 'utf8')).replace(/\bLIMITS\.(\w+)/g, (all, name) =>
         typeof limits[name] === 'number' ? String(limits[name]) : all,
       ),
     }))
   },
+}
+
+function withoutRemedies(path: string, source: string): string {
+  return /src.client./.test(path) ? source.replace(/^ +remedy:\s+(['"]).*\1,\n/gm, '') : source
 }
 
 /** The page hashes little, and leaves all CBOR to `cborg`. Canonical CBOR has no floats, so their code is left out. */
