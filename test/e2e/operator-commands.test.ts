@@ -128,9 +128,13 @@ test('[ID1, LE13, ID13] a rotation fails, and a node pages, until the ledger has
   expect(half.status).not.toBe(0)
   expect(half.stderr).toMatch(/but the ledger does not.*keep the old key/s)
 
-  let stop = (_: NodeJS.Signals) => {}
-  const ended = runBaton(['run'], { cwd, onStart: (signal) => void (stop = signal) })
-  onTestFinished(() => Promise.resolve(stop('SIGKILL')).then(async () => void (await ended)))
+  const started = Promise.withResolvers<(name: NodeJS.Signals) => void>()
+  const ended = runBaton(['run'], { cwd, onStart: started.resolve })
+  const signal = await started.promise
+  onTestFinished(async () => {
+    signal('SIGKILL')
+    await ended
+  })
   const client = new BatonClient({ ...(await loadContext(files.contextFile)), retryForMs: 60_000 })
   onTestFinished(() => client.close())
   const alerts = async () => (await runBaton(['can-stop', '--look', '--json'], { cwd, env: NO_URL })).stdout

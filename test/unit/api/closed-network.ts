@@ -13,6 +13,7 @@ import { keepApiAccess } from '../../../node-runtime/src/daemon/membership/api-a
 import { addressesOfPorts } from '../../../node-runtime/src/operator/network/addresses.ts'
 import { createNetwork } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
+import { withMajorities } from '../../../node-runtime/src/operator/network/plan.ts'
 import { signAccessToken } from '../../../node-runtime/src/setup/identity/access-token.ts'
 import { readIdentity } from '../../../node-runtime/src/setup/identity/load-identity.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
@@ -22,15 +23,16 @@ import { startApi } from './start-api.ts'
 
 const ignore = () => {}
 
-/** The clusters c1 and c2, with two nodes each. It ends with the test. */
-export async function closedNetwork() {
+/** The clusters c1 and c2, with three nodes each. It ends with the test. @param majorities the clusters that are their own arbiter */
+export async function closedNetwork(majorities: readonly string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-closed-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
+  const clusters = planLayout({ layout: 'custom', clusters: ['c1', 'c2'], sites: ['x', 'y', 'z'], nodesPerCluster: 3 })
   const files = await createNetwork({
     network: 'trade',
     out: join(folder, 'net'),
-    clusters: planLayout({ layout: 'custom', clusters: ['c1', 'c2'], sites: ['x', 'y'], nodesPerCluster: 2 }),
-    addressOf: addressesOfPorts(await freePorts(8)),
+    clusters: withMajorities(clusters, majorities),
+    addressOf: addressesOfPorts(await freePorts(12)),
     authorityUrl: 'https://127.0.0.1:1',
     settings: { isApiClosed: true },
   })

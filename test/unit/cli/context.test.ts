@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { delimiter, dirname, join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { connected } from '../../../node-runtime/src/cli/operator-connection.ts'
+import { connected, namedAuthorityUrl, operatorTokens } from '../../../node-runtime/src/cli/operator-connection.ts'
 import { commandContext } from '../../../node-runtime/src/client/command-context.ts'
 import { BatonClient, loadContext, readContext } from '../../../node-runtime/src/client/index.ts'
 import { nodeUrls } from '../../../node-runtime/src/client/node-urls.ts'
@@ -90,6 +90,13 @@ test('[ID13] a command takes the token of the cluster or node that it is about',
   const abouts = [{ cluster: 'c2' }, { node: 'c2-n1' }, { node: 'c1-n1' }]
   expect(await Promise.all(abouts.map(chosen))).toEqual(['c2', 'c2', 'c1'])
   await expect(chosen({ node: 'c3-n1' })).rejects.toThrow('none of c1, c2 has a node c3-n1')
+})
+
+test('[ID13, MJ1] the control plane of a context gets no token of a cluster that is its own arbiter', async () => {
+  const { files } = await closedNetwork(['c2'])
+  vi.stubEnv('BATON_CONTEXT', files.contextFile)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(operatorTokens().map((held) => namedAuthorityUrl({}, held))).toEqual([files.context.authorityUrl, undefined])
 })
 
 test('[ID13] in its folder, a command reaches a node whose own certificate has only another name', async () => {

@@ -39,9 +39,9 @@ function put(file: string, content: string | Buffer): void {
   writeFileSync(file, content, { mode: 0o600 })
 }
 
-function written(nodes: readonly string[], options: object = {}) {
+async function written(nodes: readonly string[], options: object = {}) {
   const out = join(root, `out-${++outputs}`)
-  write(nodes.map(folderOf), { ...DEFAULTS, out, ...options })
+  await write(nodes.map(folderOf), { ...DEFAULTS, out, ...options })
   const files = readdirSync(out).filter((name) => name.endsWith('.yaml'))
   const objects = files.flatMap((name) =>
     parseAllDocuments(readFileSync(join(out, name), 'utf8'), { version: '1.1' }).map((one) => one.toJS()),
@@ -79,8 +79,8 @@ afterAll(() => {
   rmSync(root, { recursive: true })
 })
 
-test('the files of a pod are a valid configuration with the same meaning, and only its own Secret has its key', () => {
-  const { out, find } = written(['no', '1e3'])
+test('the files of a pod are a valid configuration with the same meaning, and only its own Secret has its key', async () => {
+  const { out, find } = await written(['no', '1e3'])
   const mounted = join(root, 'mounted')
   for (const [name, text] of Object.entries<string>(find('ConfigMap', 'no').data)) put(join(mounted, name), text)
   for (const [name, text] of Object.entries<string>(find('Secret', 'no').data))
@@ -101,8 +101,8 @@ test('the files of a pod are a valid configuration with the same meaning, and on
   expect([holders, statSync(join(out, 'secrets.yaml')).mode & 0o777]).toEqual([['secrets.yaml'], 0o600])
 })
 
-test('each node is pinned to its site, the cluster has one budget, and names stay text', () => {
-  const { find } = written(['no', '1e3'], { zones: ['y=null'] })
+test('each node is pinned to its site, the cluster has one budget, and names stay text', async () => {
+  const { find } = await written(['no', '1e3'], { zones: ['y=null'] })
   const zoneOf = (name: string) => Object.values(find('StatefulSet', name).spec.template.spec.nodeSelector)
   expect([zoneOf('no'), zoneOf('baton-1e3')]).toEqual([['null'], ['010']])
   expect(find('PodDisruptionBudget', 'on').spec).toMatchObject({
@@ -113,23 +113,24 @@ test('each node is pinned to its site, the cluster has one budget, and names sta
   expect(find('Service', 'baton-1e3-peers').spec).toMatchObject({ type: 'LoadBalancer', ports: [{ port: 7100 }] })
 })
 
-test('[EL13] a pod waits for the turn to stop', () => {
-  const { containers, terminationGracePeriodSeconds } = written(['no']).find('StatefulSet', 'no').spec.template.spec
+test('[EL13] a pod waits for the turn to stop', async () => {
+  const { containers, terminationGracePeriodSeconds } = (await written(['no'])).find('StatefulSet', 'no').spec.template
+    .spec
   expect([containers[0].args.at(-1), terminationGracePeriodSeconds]).toEqual(['--stop-wait=300s', 340])
 })
 
-test('the address of a webhook is in no file for version control', () => {
-  const { out } = written(['no'])
+test('the address of a webhook is in no file for version control', async () => {
+  const { out } = await written(['no'])
   expect(readFileSync(join(out, 'node-no.yaml'), 'utf8')).not.toContain('example.org/$(x)')
 })
 
-test('a node that only dials gets no load balancer, and its API is closed although it has listened on loopback', () => {
+test('a node that only dials gets no load balancer, and its API is closed although it has listened on loopback', async () => {
   const file = join(folderOf('1e3'), 'baton.toml')
   const before = readFileSync(file, 'utf8')
   onTestFinished(() => put(file, before))
   put(file, stringify({ ...parse(before), api: {}, links: { dialOnly: true } }))
   const printed = vi.mocked(process.stdout.write).mockClear()
-  const { find } = written(['1e3'])
+  const { find } = await written(['1e3'])
   expect(find('Service', 'baton-1e3-peers')).toBeUndefined()
   expect(printed.mock.calls.join()).toContain('gets no load balancer')
   expect(parse(find('ConfigMap', 'baton-1e3').data['baton.toml']).api).toMatchObject({
@@ -138,13 +139,13 @@ test('a node that only dials gets no load balancer, and its API is closed althou
   })
 })
 
-test('a node with a share of a key is refused', () => {
+test('a node with a share of a key is refused', async () => {
   put(join(folderOf('no'), 'data/shares/a.share.json'), '{}')
   onTestFinished(() => rmSync(join(folderOf('no'), 'data'), { recursive: true }))
-  expect(() => written(['no'])).toThrow(/signs with a share/)
+  await expect(written(['no'])).rejects.toThrow(/signs with a share/)
 })
 
-test('a control plane shares no host with a node, and does not leave its registries behind', () => {
+test('a control plane shares no host with a node, and does not leave its registries behind', async () => {
   const folder = join(root, 'control-plane')
   put(join(folder, 'genesis.json'), readFileSync(join(root, 'net/genesis.json')))
   put(join(folder, 'key.json'), '{}')
@@ -156,7 +157,7 @@ test('a control plane shares no host with a node, and does not leave its registr
     'spec.template.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution',
     [{ labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' }],
   )
-  expect(written(['no']).find('StatefulSet', 'no').spec.template.metadata.labels).toMatchObject(matchLabels)
+  expect((await written(['no'])).find('StatefulSet', 'no').spec.template.metadata.labels).toMatchObject(matchLabels)
   put(join(folder, 'data/databases/one.sqlite'), '')
   expect(() => controlPlaneManifests(source, placement)).toThrow(/would start without them/)
 })
@@ -177,8 +178,8 @@ test('[RG14] a full disk fails no probe that restarts the control plane', () => 
     expect(set).toHaveProperty(`spec.template.spec.containers.0.${probe}.httpGet.path`, '/healthz?live')
 })
 
-test('an archive gets a volume of its own', () => {
-  const { find } = written(['1e3'])
+test('an archive gets a volume of its own', async () => {
+  const { find } = await written(['1e3'])
   const { volumes, containers } = find('StatefulSet', 'baton-1e3').spec.template.spec
   expect(volumes).toContainEqual({ name: 'archive', persistentVolumeClaim: { claimName: 'baton-1e3-archive' } })
   expect(containers[0].volumeMounts).toContainEqual({ name: 'archive', mountPath: '/mnt/archive' })
@@ -196,8 +197,8 @@ test.each<[readonly string[], object, RegExp]>([
   [['no'], { memory: '256Mi' }, /less than/],
   [['no'], { storage: '100' }, /not a size/],
   [['no'], { authorityKey: 'key.json' }, /folder is not named/],
-])('%j with %j is refused, and nothing is written', (nodes, options, message) => {
-  expect(() => written(nodes, options)).toThrow(message)
+])('%j with %j is refused, and nothing is written', async (nodes, options, message) => {
+  await expect(written(nodes, options)).rejects.toThrow(message)
   expect(existsSync(join(root, `out-${outputs}`))).toBe(false)
 })
 
@@ -211,8 +212,8 @@ test('a start renews the settings of a daemon, and never its keys or its sign st
   expect(paths.map((path) => readFileSync(join(home, path), 'utf8'))).toEqual(['second', 'first', 'first'])
 })
 
-test('[BK9] a job backs each node up from its volume, on its host, and counts as no node', () => {
-  const { find } = written(['1e3'])
+test('[BK9] a job backs each node up from its volume, on its host, and counts as no node', async () => {
+  const { find } = await written(['1e3'])
   const [node, job] = [find('StatefulSet', 'baton-1e3').spec, find('CronJob', 'baton-1e3').spec]
   const { metadata, spec } = job.jobTemplate.spec.template
   expect([metadata, job.schedule]).toEqual([undefined, expect.stringMatching(/^[1-5]?\d [0-3] \* \* \*$/)])
@@ -230,53 +231,58 @@ test('[BK9] a job backs each node up from its volume, on its host, and counts as
   expect(['/var/lib/baton', '/mnt/backups'].map(claimAt)).toEqual(['data-baton-1e3-0', 'baton-1e3-backups'])
 })
 
-test('the kustomization lists only files for version control, and the command says how to apply the Secrets', () => {
+test('the kustomization lists only files for version control, and the command says how to apply the Secrets', async () => {
   const printed = vi.mocked(process.stdout.write).mockClear()
-  const { out } = written(['no'])
+  const { out } = await written(['no'])
   const read = (name: string) => readFileSync(join(out, name), 'utf8')
   expect(parseYaml(read('kustomization.yaml')).resources).toEqual([
     'node-no.yaml',
     'cluster-on.yaml',
     'network-policy.yaml',
   ])
+  expect(read('monitoring/api-ca.pem').match(/BEGIN .*/g)).toEqual(['BEGIN CERTIFICATE-----'])
   expect(read('.gitignore')).toBe('secrets.yaml\n')
   expect(printed.mock.calls.join()).toContain(`kubectl apply --server-side -f ${out}/secrets.yaml`)
 })
 
-test('a node and its backup have one SELinux level, except on OpenShift', () => {
-  const levels = (options: object) =>
-    readFileSync(join(written(['no'], options).out, 'node-no.yaml'), 'utf8').match(
+test('a node and its backup have one SELinux level, except on OpenShift', async () => {
+  const levels = async (options: object) =>
+    readFileSync(join((await written(['no'], options)).out, 'node-no.yaml'), 'utf8').match(
       /(?<=seLinuxOptions:\s+level: "?)s0:c\d+,c\d+/g,
     )
-  const both = levels({})!
-  expect([both, levels({ openshift: true })]).toEqual([[both[0], both[0]], null])
+  const both = (await levels({}))!
+  expect([both, await levels({ openshift: true })]).toEqual([[both[0], both[0]], null])
 })
 
-test('the network policy has the port numbers of all nodes of the cluster', () => {
+test('the network policy has the port numbers of all nodes of the cluster', async () => {
   const file = join(folderOf('1e3'), 'baton.toml')
   const before = readFileSync(file, 'utf8')
   onTestFinished(() => put(file, before))
   put(file, before.replaceAll('far.example.org:71', 'far.example.org:72'))
-  const { ingress } = written(['no', '1e3']).find('NetworkPolicy', 'on').spec
+  const { ingress } = (await written(['no', '1e3'])).find('NetworkPolicy', 'on').spec
   expect(ingress).toMatchObject([7100, 7101].map((port) => ({ ports: [{ port }, { port: port + 100 }] })))
 })
 
-test('for OpenShift, no pod names a user or a group', () => {
-  const manifests = (options: object) => readFileSync(join(written(['no'], options).out, 'node-no.yaml'), 'utf8')
+test('for OpenShift, no pod names a user or a group', async () => {
+  const manifests = async (options: object) =>
+    readFileSync(join((await written(['no'], options)).out, 'node-no.yaml'), 'utf8')
   const named = (text: string) => text.match(/(runAsUser|runAsGroup|fsGroup):|runAsNonRoot: true/g)
-  expect(named(manifests({}))).toHaveLength(8)
-  expect(named(manifests({ openshift: true }))).toEqual(Array(2).fill('runAsNonRoot: true'))
+  expect(named(await manifests({}))).toHaveLength(8)
+  expect(named(await manifests({ openshift: true }))).toEqual(Array(2).fill('runAsNonRoot: true'))
 })
 
-test('the budget counts a node without a pod, or the command says why it cannot', () => {
+test('the budget counts a node without a pod, or the command says why it cannot', async () => {
   const file = join(folderOf('local'), 'baton.toml')
   const before = readFileSync(file, 'utf8')
   onTestFinished(() => put(file, before))
   put(file, stringify({ ...parse(before), advertise: { peer: 'local.bank.svc:7100', api: 'local.bank.svc:7101' } }))
-  const { minAvailable, maxUnavailable } = written(['no', '1e3', 'local']).find('PodDisruptionBudget', 'on').spec
+  const { minAvailable, maxUnavailable } = (await written(['no', '1e3', 'local'])).find(
+    'PodDisruptionBudget',
+    'on',
+  ).spec
   expect([minAvailable, maxUnavailable]).toEqual([2, undefined])
   const printed = vi.mocked(process.stdout.write).mockClear()
-  written(['no', '1e3'])
+  await written(['no', '1e3'])
   expect(printed.mock.calls.join()).toMatch(/misses a node that has no pod, because the folders of local/)
 })
 
@@ -288,17 +294,18 @@ test('the budget of a node that knows no other lets only one pod go, because oth
   expect(manifests.at(-1)!.spec).toMatchObject({ maxUnavailable: 1 })
 })
 
-test('two nodes of a cluster never share a host, and the command says when two sites share a zone', () => {
+test('two nodes of a cluster never share a host, and the command says when two sites share a zone', async () => {
   const printed = vi.mocked(process.stdout.write).mockClear()
-  const { affinity } = written(['no', '1e3'], { zones: ['y=a', '010=a'] }).find('StatefulSet', 'no').spec.template.spec
+  const { affinity } = (await written(['no', '1e3'], { zones: ['y=a', '010=a'] })).find('StatefulSet', 'no').spec
+    .template.spec
   expect(affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution).toMatchObject([
     { labelSelector: { matchLabels: { 'baton/cluster': 'on' } }, topologyKey: 'kubernetes.io/hostname' },
   ])
   expect(printed.mock.calls.join()).toMatch(/no, 1e3 share topology.kubernetes.io\/zone=a.*they fail together/)
 })
 
-test('the network policy opens the API only to nodes and named clients, and Prometheus gets the rules of the package', () => {
-  const { out, find } = written(['no'])
+test('the network policy opens the API only to nodes and named clients, and Prometheus gets the rules of the package', async () => {
+  const { out, find } = await written(['no'])
   const { podSelector, ingress } = find('NetworkPolicy', 'on').spec
   expect(podSelector).toEqual(find('PodDisruptionBudget', 'on').spec.selector)
   const clients = { matchLabels: { 'baton/api-client': 'true' } }
