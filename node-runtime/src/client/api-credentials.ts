@@ -33,7 +33,8 @@ export function apiCredentials(
 export function arbiterTrust(url: string, { tls, clusters = [] }: ApiCredentials): ServerTrust {
   const isControlPlane = url === commandContext().authorityUrl
   const isKnown = async (socket: TLSSocket) => (await provenCluster(socket, clusters)) !== null
-  return { ca: tls?.ca, isKnown: isControlPlane || clusters.length === 0 ? undefined : isKnown }
+  const isNode = clusters.some(({ urls }) => urls.some((one) => [one, `https://${one}`].includes(url)))
+  return { ca: tls?.ca, isNode, isKnown: isControlPlane || clusters.length === 0 ? undefined : isKnown }
 }
 
 function textOf(file: string, variable: string): string {

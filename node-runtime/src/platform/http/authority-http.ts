@@ -60,12 +60,12 @@ export class AuthorityHttp {
   }
 
   async #exchange(path: string, { body, waitMs = 0, signed }: Question): Promise<HttpAnswer> {
-    const { token = signed, ca, isKnown, answerMs: usualMs = ANSWER_MS } = this.#options
+    const { token = signed, ca, isKnown, isNode, answerMs: usualMs = ANSWER_MS } = this.#options
     const answerMs = usualMs + waitMs
     const late = AbortSignal.timeout(answerMs)
     const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const signal = AbortSignal.any([late, this.#closed.signal])
-    const question = { headers, answerBytesMax: LIMITS.controlAnswerBytes, signal, ca, isKnown }
+    const question = { headers, answerBytesMax: LIMITS.controlAnswerBytes, signal, ca, isKnown, isNode }
     try {
       return await exchange(
         `${this.#url}${path}`,

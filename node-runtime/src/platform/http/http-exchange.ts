@@ -23,6 +23,8 @@ export interface ServerTrust {
   readonly ca?: string | undefined
   /** Asked about a server that no certificate authority vouches for, before anything is sent to it. */
   readonly isKnown?: ((socket: TLSSocket) => Promise<boolean>) | undefined
+  /** The server is a node, and nodes are asked without the company's proxy. */
+  readonly isNode?: boolean | undefined
 }
 
 export interface HttpQuestion extends ServerTrust {
@@ -53,7 +55,7 @@ export async function exchange(url: string, question: HttpQuestion): Promise<Htt
   const own = bytes === undefined ? {} : { 'content-type': 'application/json', 'content-length': bytes.length }
   const method = bytes === undefined ? 'GET' : 'POST'
   const trust = { ...(ca && { ca: [...getCACertificates(), ca] }), ...(isKnown && { rejectUnauthorized: false }) }
-  const agent = tunnelAgent(url) ?? false
+  const agent = question.isNode ? false : (tunnelAgent(url) ?? false)
   const request = send(url, { method, agent, lookup, headers: { ...USER_AGENT, ...headers, ...own }, signal, ...trust })
   // An error after the answer has begun shows when its body is read.
   request.on('error', () => undefined)
