@@ -49,6 +49,9 @@ const smallZod: Plugin = {
         .replace(/^export \{.*/m, 'export let ZodISODate, ZodISOTime, ZodISODuration\nexport { ZodISODateTime }')
         .replace(/^import \{.*\}/m, 'import { ZodISODateTime }'),
     }))
+    onLoad({ filter: /zod.v4.classic.errors\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/^ {4}_lazyMethod\(proto, "(?:format|flatten)".*\n/gm, ''),
+    }))
     // Only a lying or broken node sends what fails a schema. The path and the kind of the fault are enough then.
     onLoad({ filter: /zod.v4.locales.en\.js$/ }, () => ({
       contents: "export default () => ({ localeError: ({ code }) => code.replaceAll('_', ' ') })",
@@ -64,22 +67,18 @@ const smallZod: Plugin = {
   },
 }
 
-/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. The page shows no remedy of the client library either. */
+/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. */
 const usedMembers: Plugin = {
   name: 'used-members',
   setup({ onLoad }) {
     const limits: Readonly<Record<string, unknown>> = LIMITS
     onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
       loader: path.endsWith('x') ? 'tsx' : 'ts',
-      contents: withoutRemedies(path, readFileSync(path, 'utf8')).replace(/\bLIMITS\.(\w+)/g, (all, name) =>
+      contents: readFileSync(path, 'utf8').replace(/\bLIMITS\.(\w+)/g, (all, name) =>
         typeof limits[name] === 'number' ? String(limits[name]) : all,
       ),
     }))
   },
-}
-
-function withoutRemedies(path: string, source: string): string {
-  return /src.client./.test(path) ? source.replace(/^ +remedy:\s+(['"]).*\1,\n/gm, '') : source
 }
 
 /** The page hashes little, and leaves all CBOR to `cborg`. Canonical CBOR has no floats, so their code is left out. */
