@@ -137,11 +137,13 @@ describe('a network that is founded by the manual', () => {
       expect(ports.sort()).toEqual(host === plane ? ['8787'] : ['7100', '7101'])
       for (const port of ports) {
         const plain = await ask(stranger, `http://${host.name}:${port}${host === plane ? '/healthz' : '/v1/status'}`)
-        expect([0, 400]).toContain(plain.status)
+        const isApi = port === '7101'
+        expect(plain).toMatchObject(
+          isApi ? { status: 503, body: expect.stringContaining('speaks HTTPS') } : { status: 0 },
+        )
         expect(plain.body).not.toMatch(/trade|c\d-n\d/)
       }
-      if (host !== plane)
-        expect(await ask(stranger, `https://${host.name}:7100/`, '--http0.9')).toEqual({ status: 0, body: '' })
+      if (host !== plane) expect(await ask(stranger, `https://${host.name}:7100/`)).toEqual({ status: 403, body: '' })
     }
   })
 
@@ -177,13 +179,15 @@ describe('a network that is founded by the manual', () => {
           'a'.repeat(64),
         )
         const request = method === 'GET' ? '' : `-X ${method} --json '{}'`
+        const isOpen = method === 'GET' && open.includes(template)
+        // These nodes are no arbiters, and have no registry.
+        const isAbsent = url !== CONTROL_PLANE && template.startsWith(CLUSTER)
+        const refusals = isAbsent ? [404] : signed.includes(route) ? [400, 401] : [401]
         for (const credential of credentials) {
           const { status, body } = await ask(stranger, url + path, `${request} ${credential}`)
-          const isRight =
-            method === 'GET' && open.includes(template)
-              ? [200, 503].includes(status) && !secret.test(body)
-              : (signed.includes(route) ? [400, 401] : [401]).includes(status) &&
-                !new RegExp(`${REASON}|example\\.org`).test(body)
+          const isRight = isOpen
+            ? [200, 503].includes(status) && !secret.test(body)
+            : refusals.includes(status) && !new RegExp(`${REASON}|example\\.org`).test(body)
           if (!isRight) wrong.push(`${url} ${route} ${credential.slice(0, 15)}: ${status} ${body.slice(0, 300)}`)
         }
       }
@@ -299,7 +303,7 @@ describe('a network that is founded by the manual', () => {
     expect(await app.done(asClient('baton query record c1/java'))).toContain('written')
     const misled = await java.client({ context, nodes: [`https://${other.name}:7101`], retryForMs: 2_000 })
     await expect(misled.call('execute', write('c1/misled'))).rejects.toMatchObject({
-      message: expect.stringMatching(/certificate/i),
+      message: expect.stringMatching(/SSLHandshakeException/),
     })
     const plain = java.client({ context, nodes: [`http://${n1.name}:7101`], token: c1.read('app.token') })
     await expect(plain).rejects.toMatchObject({
@@ -409,12 +413,14 @@ test('[ID14] status names what is open in a network of 0.6.0, and its commands c
   const withTls = 'https://baton.example.org:8788'
   const proxying = 'listen baton\n  bind :8788 ssl crt both.pem\n  server plain 127.0.0.1:8787\n'
   writeFileSync(plane.path('haproxy.cfg'), HAPROXY_DEFAULTS + proxying)
-  const proxy = plane.spawn('cat tls.pem tls.key > both.pem; exec haproxy -db -f haproxy.cfg')
+  const proxy = plane.spawn('awk 1 tls.pem tls.key > both.pem; exec haproxy -db -f haproxy.cfg')
   onTestFinished(() => void proxy.kill())
+  await owner.shown(`baton control-plane check ${withTls} --genesis trade/genesis.json`, /1 of 1 answer/)
   const secure = /baton config secure [^;]*/.exec(fixOf('control plane'))![0].replace('https://ADDRESS', withTls)
   expect(fixOf('answers everybody')).toContain('baton config secure')
   const close = async (host: Host) => {
-    await host.done(`cd ${folderOf(host)} && ${secure} && baton can-stop --wait 1m`)
+    const secured = await host.done(`cd ${folderOf(host)} && ${secure}`)
+    await host.done(`cd ${folderOf(host)} && ${/^Next: (.*) && systemctl restart baton$/m.exec(secured)![1]}`)
     await host.stop()
     startNode(host)
     await host.shown('baton status || true', new RegExp(`^c1 +${nodeOf(host)} +\\w +(master|standby|ordinary)`, 'm'))
