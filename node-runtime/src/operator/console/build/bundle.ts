@@ -49,6 +49,9 @@ const smallZod: Plugin = {
         .replace(/^export \{.*/m, 'export let ZodISODate, ZodISOTime, ZodISODuration\nexport { ZodISODateTime }')
         .replace(/^import \{.*\}/m, 'import { ZodISODateTime }'),
     }))
+    onLoad({ filter: /zod.v4.classic.errors\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/^ {4}_lazyMethod\(proto, "(?:format|flatten)".*\n/gm, ''),
+    }))
     // Only a lying or broken node sends what fails a schema. The path and the kind of the fault are enough then.
     onLoad({ filter: /zod.v4.locales.en\.js$/ }, () => ({
       contents: "export default () => ({ localeError: ({ code }) => code.replaceAll('_', ' ') })",
