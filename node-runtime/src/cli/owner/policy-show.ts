@@ -42,7 +42,7 @@ const HEADING = [
 /** @throws BatonError */
 export async function policyShow(options: Options['policy']['show']): Promise<void> {
   const genesis = loadGenesis(options.genesis)
-  const { shown, network } = await withSource(genesis, options, async (source) => {
+  const { shown, network } = await withSource(genesis, { ...options, refusesStale: true }, async (source) => {
     const { trust } = await askNotices(source, genesis)
     const set = newestSet(trust.members)
     const clusters = options.cluster === undefined ? presentIn(set) : [clusterIn(trust, options.cluster)]

@@ -51,6 +51,8 @@ export function paysWithoutReference(signed: Uint8Array): boolean {
 
 export function withoutReferences(actions: readonly AnyAction[]): readonly AnyAction[] {
   return actions.flatMap((action): AnyAction[] => {
+    if (action.kind === 'propose')
+      return [{ ...action, actions: withoutReferences(action.actions) as typeof action.actions }]
     if (!hasReference(action)) return [action]
     if (action.kind === 'once') return []
     const { reference: _, ...payment } = action

@@ -95,14 +95,19 @@ export class PaymentChecks {
     )
   }
 
-  /** The same after the last line, with what only the whole input shows. */
-  async refusedAtEnd(): Promise<readonly InputLine[]> {
+  /** The same after the last line, with what only the whole input shows. @param duplicates lines that repeat a payment with its reference */
+  async refusedAtEnd(duplicates: readonly number[] = []): Promise<readonly InputLine[]> {
     const { line = { number: 1, item: null, order: 1, text: '' }, content } = this.#last ?? {}
     const found = [...(await this.refused())]
     const payments = [...this.sums.values()].reduce((sum, { count }) => sum + count, 0)
     if (line.isCut && content?.ok === false && !line.doubt && payments > 0 && !this.#input.accept?.includes('cut'))
       found.push(doubted(line, { kind: 'cut', why: `the file ends in this line, and may be cut off: ${content.why}` }))
     const { count, total } = this.#options
+    if ((count ?? total) !== undefined && duplicates[0] !== undefined) {
+      const wrong =
+        'it repeats an earlier payment with its reference, so less would be paid than the totals say: give it a reference of its own'
+      found.push({ number: duplicates[0], item: null, order: 0, text: '', wrong })
+    }
     const has = payments || this.#lines
     const other =
       count === undefined || count === has

@@ -72,7 +72,7 @@ export async function planOf(
     for (const one of actions.flatMap(proposedIn))
       if (one.kind === 'put' && one.value !== '' && !isToSeal(one)) plain = [plain[0] ?? one.key, one.key]
     if (!actions.some(isPayment)) continue
-    const references = plainReferences(actions)
+    const references = plainReferences(actions.flatMap(proposedIn))
     if (references.length === 0) payments.add(digest)
     else {
       const bare = digestOf({ kind: 'actions', actions: withoutReferences(actions) }, signer)
@@ -82,6 +82,6 @@ export async function planOf(
     }
     if (first?.kind === 'transfer') sequences.set(digest, Math.max(first.sequence, sequences.get(digest) ?? 0))
   }
-  for (const line of await checks.refusedAtEnd()) doubted.add(line)
+  for (const line of await checks.refusedAtEnd(duplicates)) doubted.add(line)
   return { total, doubted, plain, lines, payments, referenced, spellings, duplicates, sequences, readers, unsigned }
 }

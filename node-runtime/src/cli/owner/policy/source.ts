@@ -24,6 +24,8 @@ import { type ReaderOptions, registryReader } from '../own-cluster.ts'
 export interface SourceOptions extends ReaderOptions {
   readonly authorityUrl?: string
   readonly url?: readonly string[]
+  /** What is read is the command's answer. A change must also get through while the chain stands, and is checked again where it arrives. */
+  readonly refusesStale?: boolean
 }
 
 /** A node that is not heard has no `policyNumber`. */
@@ -64,14 +66,14 @@ export async function withSource<Result>(
     throw new BatonError('BAD_REQUEST', 'give either --authority-url or --url')
   }
   const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? ofContext() ?? '') : ''
-  if (controlPlane === '') return withNodes(genesis, nodeUrls(url), work)
+  if (controlPlane === '') return withNodes(genesis, options, nodeUrls(url), work)
   const central = throughControlPlane(registryReader(controlPlane, genesis, options))
   const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
     call(central).catch((error) => {
       const named = namedUrls()
       const mayAskNodes = isFromNode(error) || (error.code === 'UNAUTHENTICATED' && named.length > 0)
       if (!mayAskNodes) throw error
-      return withNodes(genesis, named.length > 0 ? named : [controlPlane], call, named)
+      return withNodes(genesis, options, named.length > 0 ? named : [controlPlane], call, named)
     })
   return work({
     notices: () => ask((source) => source.notices()),
@@ -89,6 +91,7 @@ function ofContext(): string | undefined {
 /** @param trusted the addresses that get the API token */
 async function withNodes<Result>(
   genesis: Genesis,
+  { refusesStale = false }: SourceOptions,
   urls: readonly string[],
   work: (source: PolicySource) => Promise<Result>,
   trusted = urls,
@@ -104,7 +107,7 @@ async function withNodes<Result>(
       }),
   )
   try {
-    return await work(throughNodes(nodes, genesis))
+    return await work(throughNodes(nodes, genesis, refusesStale))
   } finally {
     await Promise.all(nodes.map((node) => node.close()))
   }
@@ -128,7 +131,7 @@ function throughControlPlane(client: IdentityClient): PolicySource {
   }
 }
 
-function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicySource {
+function throughNodes(nodes: readonly Endpoint[], { network }: Genesis, refusesStale: boolean): PolicySource {
   /** The first node that answers is asked from then on. */
   let asked = nodes
   async function ask<T>(schema: z.ZodType<T>, request: EndpointRequest): Promise<T> {
@@ -137,7 +140,7 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicyS
       const said: SaidOfItself = { stale: null, genesis: null }
       const answer = schema.safeParse(await node.request({ ...request, onSaid: (told) => Object.assign(said, told) }))
       if (said.stale !== null && request.method === 'GET') {
-        if (!STALE_READS.allowStale) throw staleError(node.url, said.stale)
+        if (refusesStale && !STALE_READS.allowStale) throw staleError(node.url, said.stale)
         STALE_READS.onStale({ url: node.url, stale: said.stale })
       }
       if (answer.success) return answer.data

@@ -32,7 +32,9 @@ export function withoutMapping(file: string, heads: readonly Head[], options: Ta
   const why = mapping ? where : `${name} is a table, and nothing says what its rows write`
   const columns = sheet === undefined ? 'its columns' : `the columns of its sheet ${quoted(sheet)}`
   return new BatonError('BAD_REQUEST', `${why}; ${columns} are ${namesOf(header.columns)} (line ${header.line})`, {
-    remedy: `say which record a row writes, and look at the result before it is signed: ${command}`,
+    remedy: mapping?.pays
+      ? 'correct the names of the columns in the mapping'
+      : `say which record a row writes, and look at the result before it is signed: ${command}`,
   })
 }
 

@@ -1,14 +1,8 @@
 /** GU8: whether a node with a wrong result copies the certified state. The copy keeps its log and its promises, which a rebuild would not. */
 
-import type { Height, NodeId } from '../../../base/ids.ts'
 import type { DatedMoment } from '../../../base/step.ts'
-import { hearsMaster, isUnheard } from '../../mastership/election/detection.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { markResync } from '../log/resync.ts'
-import { runElection } from '../mastership/run-election.ts'
-import { noteDiffering } from '../results/results.ts'
+import { hearsMaster } from '../../mastership/election/detection.ts'
 import type { NodeState } from '../state.ts'
-import { tipHeight } from '../state.ts'
 import { votersNow } from '../voters.ts'
 import { holdsOnly } from './told.ts'
 
@@ -42,27 +36,4 @@ export function selfRepair(
   if (votersNow(state).every((voter) => voter === config.election.cluster)) return 'no'
   if ([...election.peers.keys()].some((node) => holdsOnly(state, node, now))) return 'no'
   return now - differing.ofResultSince < WAIT_MS ? 'soon' : 'now'
-}
-
-/**
- * HI3: a node whose stored state is damaged repairs itself as after a wrong result. A master hands over first. Until another node leads, it goes on, and
- * only what needs the damaged entry fails.
- */
-export function tendDamage(step: CurrentStep): void {
-  const { results, election } = step.state
-  const { now } = step.context
-  if (results.damage === null || results.differing !== null) return
-  if (election.role.kind === 'master') {
-    const canLead = (node: NodeId) =>
-      election.peers.get(node)?.heartbeat?.electable === true && !isUnheard(election, node, now)
-    if (election.view?.syncSet.some(canLead))
-      runElection(step, { kind: 'resign', to: null, leaving: false, why: 'its stored state is damaged' })
-  } else if (
-    election.role.kind === 'follower' &&
-    election.own?.node !== election.config.node &&
-    hearsMaster(election, now)
-  ) {
-    markResync(step, 'its state is copied anew after damage', 'chain')
-    noteDiffering(step, (tipHeight(step.state) + 1) as Height, 'result')
-  }
 }

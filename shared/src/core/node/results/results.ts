@@ -87,7 +87,7 @@ export function decidedElsewhere(state: NodeState): Height {
   return (known[faultsTolerated(voters.length)] ?? 0) as Height
 }
 
-/** HI3: `delivery/self-repair.ts` draws the consequences. */
+/** HI3: `mastership/damage.ts` draws the consequences. */
 export function noteDamage(step: CurrentStep, why: string): void {
   if (step.state.results.damage !== null) return
   setResults(step, { damage: why })
