@@ -12,6 +12,7 @@ const BEST = 'mastership/registry/eligibility/restore-best.ts'
 const RESTORE = 'mastership/registry/operators/restore.ts'
 const OFFER = 'mastership/registry/operators/self-restore.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
+const CHECKED = 'chain/state/checked-state.ts'
 const REPAIR = 'node/delivery/self-repair.ts'
 /** The simulator plays `baton control-plane backup`, and the daemon's copy of a state. */
 const JUDGE = '../../../test/sim/restoring/judge.ts'
@@ -293,6 +294,38 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'followers with a common fault repair themselves',
     sceneSpec('wrongFollowers'),
     off(REPAIR, 'holdsOnly(state, node, now)'),
+  ),
+  defect('entry-unchecked', 'an entry is not compared with its leaf', sceneSpec('damagedStandby'), [
+    CHECKED,
+    'inTree === (value && hash(value))',
+    'true',
+  ]),
+  defect('row-unchecked', 'a row of the tree is not compared with its hash', sceneSpec('damagedMaster'), [
+    CHECKED,
+    'sameBytes(hashToBytes(rowHash(hash, content)), expected!)',
+    'true',
+  ]),
+  defect('reads-unchecked', 'a block checks only the entries that it changes', sceneSpec('damagedStandby'), [
+    'chain/execution/execute-block.ts',
+    'value === null || changes.has(key)',
+    'true',
+  ]),
+  defect(
+    'changes-unchecked',
+    'a block takes a lost entry for a new one',
+    sceneSpec('damagedAlone'),
+    off('chain/state/bucket.ts', 'read !== undefined'),
+  ),
+  defect('trial-unchecked', 'a master does not check what its trial has read', sceneSpec('damagedTrial'), [
+    'node/heights/execute.ts',
+    'heights.trial!.reads()',
+    'undefined',
+  ]),
+  defect(
+    'damaged-master-stays',
+    'a damaged master does not hand over',
+    sceneSpec('damagedMaster'),
+    off('node/mastership/damage.ts', 'election.view?.syncSet.some(canLead)'),
   ),
   defect('acks-not-timed', 'only pings judge a standby, as in 0.5.0', sceneSpec('lossyStandby'), [
     'node/peers/speed.ts',

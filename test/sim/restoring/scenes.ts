@@ -1,5 +1,7 @@
-/** RG13, GU8, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
+/** RG13, GU8, HI3, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Ms, UnixMs, Version } from '@baton/shared/base/ids'
+import { bucketOf, hashKey } from '@baton/shared/core/chain/state/state-tree'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import type { Created, FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
@@ -8,13 +10,16 @@ import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { openCredential } from '../../support/world/statements.ts'
+import { putTransaction } from '../../support/world/transactions.ts'
 import { miscounting } from '../faults/miscounting.ts'
 import { HISTORIES } from './mishaps.ts'
 import type { Play } from './play.ts'
 
-interface Scene {
+export interface Scene {
   readonly title: string
   readonly network: readonly [clusters: number, nodes: number]
+  /** Under version 4 of the rules, a master executes a block with the runs of its trial. */
+  readonly rules4?: true
   readonly play: (play: Play) => void
 }
 
@@ -349,6 +354,59 @@ export const SCENES = {
     play.hosts.filter((host) => host !== play.master),
   ),
   wrongMember: unrepaired('if its master differs too', [4, 2], (play) => play.hosts),
+  damagedStandby: {
+    title: '[HI3, GU8] a standby executes no block on a damaged entry, and repairs itself, also in the only member',
+    network: [1, 2],
+    play(play) {
+      const { standby } = play
+      const repaired = playRepairs(play)
+      damageAndUse(play, standby, 'value', 9)
+      play.demand('HI3 a follower stops', () => standby.state.results.differing !== null, 1_000)
+      load(play, 1)
+      play.demand('HI3 it repairs itself at once', () => repaired.length === 1 && play.isWhole(), 10_000)
+      HISTORIES.failover(play)
+    },
+  },
+  damagedMaster: {
+    title: '[HI3, GU8] a master executes no block on a damaged bucket, hands over, and repairs itself',
+    network: [4, 2],
+    play(play) {
+      const { master } = play
+      const repaired = playRepairs(play)
+      damageAndUse(play, master, 'bucket')
+      play.demand('HI3 a damaged master hands over', () => play.master !== master, 2_000)
+      play.demandVote('the new master goes on')
+      play.demandVote('a later state is certified')
+      play.demand(
+        'HI3 it repairs itself at once',
+        () => `${repaired[0]?.node}` === master.node && play.isWhole(),
+        10_000,
+      )
+    },
+  },
+  damagedTrial: {
+    title: '[HI3] a master executes no block whose trial has read a damaged entry',
+    network: [1, 2],
+    rules4: true,
+    play: (play) => damageAndUse(play, play.master, 'value'),
+  },
+  damagedAlone: {
+    title: '[HI3] a damaged master without a standby goes on, and hands over when the standby is back',
+    network: [1, 2],
+    play(play) {
+      const { master, standby } = play
+      const repaired = playRepairs(play)
+      play.kill([standby])
+      play.demandVote('the master goes on')
+      master.feed({ kind: 'damaged', why: 'the scan has found it' })
+      forbid(play, 'HI3 a lone master stays', 5_000, () => master.state.election.role.kind !== 'master')
+      play.demandVote('HI3 a lone master goes on', 2_000)
+      damageAndUse(play, master, 'key')
+      play.start()
+      play.demand('HI3 it hands over', () => play.master === standby && repaired.length === 1 && play.isWhole())
+      play.demandVote('the new master goes on')
+    },
+  },
   narrowStandby: {
     title: '[SP4] a standby on a narrow line is replaced, and its master stays',
     network: [4, 3],
@@ -533,6 +591,26 @@ function miscount(play: Play, hosts: readonly Host[]): void {
   for (const { node } of hosts) play.world.miscount(node, miscounting(play.world.application))
   play.demand('a wrong result is noticed', () => hosts.every(({ state }) => state.results.differing !== null))
   for (const host of hosts) host.ownApplication = null
+}
+
+/** Writes a record, damages it on this disk, and writes it again. With a wrong `ifVersion`, the block only reads it. */
+function damageAndUse(play: Play, host: Host, part: 'value' | 'key' | 'bucket', ifVersion?: number): void {
+  const { world } = play
+  const first = world.submit(play.master.node, 'damaged', 'pay 1000').id
+  play.demand('the record is stored', () => host.disk.transactions.has(first) && host.durableTip === host.disk.tip)
+  const { state, buckets } = host.disk
+  const [value, row] = [state.get('r/damaged')!, bucketOf(host.state.chain.tree, hashKey(sha256, 'r/damaged'))]
+  if (part === 'value') state.set('r/damaged', value.with(Buffer.from(value).indexOf('1000'), 0x39))
+  if (part === 'key') state.set('r/Damaged', value).delete('r/damaged')
+  // A leaf of another key, which only the hash of the row shows.
+  const { hash, leaves } = buckets.get(row)!
+  if (part === 'bucket') buckets.set(row, { hash, leaves: Uint8Array.of(...leaves, ...leaves.with(31, 255)) })
+  const put = { key: 'damaged', value: 'v', ...(ifVersion && { ifVersion }) }
+  const second = putTransaction(world.genesis.network, play.master.node, 'second', put)
+  world.resubmit(second)
+  const isExecuted = () => host.disk.transactions.has(second.id)
+  play.run(3_000, () => isExecuted() || host.state.results.differing !== null)
+  play.demand('HI3 no block is executed on damage', () => !isExecuted() && host.state.results.damage !== null, 0)
 }
 
 /** The daemon's `StateTaker`. Returns the growing list of the nodes that have copied a state. */

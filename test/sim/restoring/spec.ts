@@ -2,7 +2,7 @@
 import { Random } from '../../support/world/random.ts'
 import type { RunSpec } from '../run/spec.ts'
 import { HISTORIES, MISHAPS } from './mishaps.ts'
-import { SCENES } from './scenes.ts'
+import { SCENES, type Scene } from './scenes.ts'
 
 const STREAM = 1_016
 
@@ -22,8 +22,10 @@ export interface Plot {
 
 /** The fields that a scene sets in a drawn spec. */
 export function sceneSpec(scene: keyof typeof SCENES): Partial<RunSpec> {
-  const [clusters, nodes] = SCENES[scene].network
+  const { network, rules4 }: Scene = SCENES[scene]
+  const [clusters, nodes] = network
   return {
+    ...(rules4 && { rules2From: 1, rules3: true, rules4 }),
     plot: { moves: [], scene },
     clusters,
     nodes,

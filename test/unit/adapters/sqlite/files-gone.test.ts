@@ -66,3 +66,14 @@ test.each(['node.db', 'node.db-wal', 'node.db-redo', 'node.db-redo2'])(
     store.close()
   },
 )
+
+test('[EL6] no commit succeeds after the lock was deleted', () => {
+  const folder = temporaryFolder()
+  const store = openSqliteStore({ folder })
+  const seat = openSeatStore({ folder, injectFsyncMs: 0, onCommit: () => {} })
+  rmSync(join(folder, 'node.lock'))
+  store.apply(entryWrites(chainOf(1)))
+  for (const commit of [() => store.commit(), () => seat.keep(NO_SEAT)]) expect(commit).toThrow('no longer owns')
+  seat.close()
+  store.close()
+})

@@ -1,12 +1,22 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, readlinkSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
-import { whileLocked } from '../../../../node-runtime/src/platform/files/folder-lock.ts'
+import { isFolderLocked, whileLocked } from '../../../../node-runtime/src/platform/files/folder-lock.ts'
 import { inWords } from '../../../../node-runtime/src/platform/files/lock-holder.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
@@ -57,8 +67,8 @@ test.each(DAMAGES)(
   },
 )
 
-async function running(folder: string): Promise<ChildProcess> {
-  const child = spawn(process.execPath, [WRITER, folder], { stdio: ['ignore', 'pipe', 'inherit'] })
+async function running(folder: string, errors: 'inherit' | 'pipe' = 'inherit'): Promise<ChildProcess> {
+  const child = spawn(process.execPath, [WRITER, folder], { stdio: ['ignore', 'pipe', errors] })
   onTestFinished(async () => {
     if (child.kill('SIGKILL')) await once(child, 'exit')
   })
@@ -74,6 +84,7 @@ test('[EL6] a lock file that is damaged while a node holds it still keeps others
   for (const [, damage] of DAMAGES) {
     writeFileSync(file, whole)
     damage(file)
+    expect(isFolderLocked(folder)).toBe(true)
     expect(whileLocked(folder, expect.unreachable)).toBe('in-use')
     writeFileSync(file, whole)
     damage(file)
@@ -83,6 +94,34 @@ test('[EL6] a lock file that is damaged while a node holds it still keeps others
   await once(child, 'exit')
   openSqliteStore({ folder }).close()
 }, 30_000)
+
+const replacedBy = (make: (next: string, file: string) => void) => (file: string) => {
+  make(`${file}.new`, file)
+  renameSync(`${file}.new`, file)
+}
+
+test.each<readonly [string, (file: string) => void]>([
+  ['deleted', rmSync],
+  ['replaced by an empty file', replacedBy((next) => writeFileSync(next, ''))],
+  ['replaced by noise', replacedBy((next) => writeFileSync(next, randomBytes(8_192)))],
+  ['replaced by its copy', replacedBy((next, file) => copyFileSync(file, next))],
+])('[EL6] after its lock file was %s, a node keeps others out, and stops at its next commit', async (_, lose) => {
+  const folder = temporaryFolder()
+  const child = await running(folder, 'pipe')
+  const said = text(child.stderr!)
+  child.kill('SIGSTOP')
+  lose(join(folder, 'node.lock'))
+  expect(whileLocked(folder, expect.unreachable)).toBe('in-use')
+  // A refused start leaves nothing that lets the next one in.
+  for (const _ of [1, 2])
+    expect(() => openSqliteStore({ folder })).toThrow(expect.objectContaining({ code: 'DATA_FOLDER_IN_USE' }))
+  child.kill('SIGCONT')
+  await expect.poll(() => child.exitCode).toBe(1)
+  expect(await said).toContain('no longer owns its data folder')
+  const again = openSqliteStore({ folder })
+  expect(again.tip()).toBeGreaterThan(0)
+  again.close()
+})
 
 test('[LM7] work before the store is opened is done only if no process holds the lock, keeps others out, and writes nothing', async () => {
   const folder = temporaryFolder()
