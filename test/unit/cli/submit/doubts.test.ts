@@ -85,6 +85,7 @@ test.each([
   ['19,50\nSumme;;1.020,00\n', { count: 2, total: '1020' }, 1_950],
   ['20,00\n', { count: 3 }, '--count is 3, but the file has 2 payments'],
   ['x\n', { count: 2 }, '"Betrag" is "x"'],
+  [`20,00\nR-2;${account(2)};20,00\n`, { count: 3 }, 'line 4: it repeats an earlier payment'],
   ['20,00\n', { total: '102050' }, 'add up to 1020.5'],
   ['20,00\n', { total: 'all' }, 'is no number'],
   ['20,00', {}, 2_000],
