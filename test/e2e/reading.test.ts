@@ -127,7 +127,8 @@ test('[API14] a transaction is unknown, waits while the chain has stalled, and i
   expect(await client.transactionState(id)).toBe('unknown')
   const submitted = client.submit(bytes, { retryForMs: 90_000 })
   await waitFor('the transaction to wait', WITHIN_MS, async () => (await client.transactionState(id)) === 'waiting')
-  const asked = await runBaton(['query', 'transaction', id, '--allow-stale', '--url', network.files.nodes[0]!.apiAddress])
+  const { apiAddress } = network.files.nodes[0]!
+  const asked = await runBaton(['query', 'transaction', id, '--allow-stale', '--url', apiAddress])
   expect(asked).toMatchObject({ status: 0, stdout: `transaction ${id} waits for a block\n` })
   network.start('c3-n1')
   network.start('c4-n1')
