@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { openSeatStore } from '../../../node-runtime/src/daemon/store/seat-store.ts'
 import { usableAsides } from '../../../node-runtime/src/daemon/store/set-aside.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { openSeatStore } from '../../support/seat-store.ts'
 import { madeNetwork, TIMEOUT_MS } from './made-network.ts'
 import { runBaton } from './run-baton.ts'
 

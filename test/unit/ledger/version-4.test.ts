@@ -282,7 +282,11 @@ test.each([
   const between = bundle(ALICE, [put('a')])
   if (isLater) for (const each of [plain, ledger]) each.run(between)
   executes.mockClear()
-  const decided = { ...ledger.blockOf(block), tried: trial.runsOf(ledger.chain.tip, 1_000, block) }
+  const decided = {
+    ...ledger.blockOf(block),
+    tried: trial.runsOf(ledger.chain.tip, 1_000, block),
+    triedReads: trial.reads(),
+  }
   expect(ledger.execute(decided).writes).toEqual(plain.execute(plain.blockOf(block)).writes)
   expect(executes).toHaveBeenCalledTimes(again)
 })

@@ -7,9 +7,9 @@ import {
   takeCleanStop,
   takeDeaths,
 } from '../../../node-runtime/src/daemon/host/last-ends.ts'
-import { openSeatStore } from '../../../node-runtime/src/daemon/store/seat-store.ts'
 import { unpackPart, WITH_FAULTS } from '../../support/released/folders.ts'
 import { askKeptAuthority } from '../../support/released/kept-authority.ts'
+import { openSeatStore } from '../../support/seat-store.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const OF_SLOW_MASTER = {

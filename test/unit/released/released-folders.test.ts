@@ -10,10 +10,11 @@ import { loadApplication } from '../../../node-runtime/src/daemon/chain/applicat
 import { coreConfig } from '../../../node-runtime/src/daemon/core-config.ts'
 import { bindSeat } from '../../../node-runtime/src/daemon/host/folder-owner.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
-import { openSeatStore, SEAT_FILE } from '../../../node-runtime/src/daemon/store/seat-store.ts'
+import { SEAT_FILE } from '../../../node-runtime/src/daemon/store/seat-store.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { loadIdentity } from '../../../node-runtime/src/setup/identity/load-identity.ts'
 import { RELEASED, trustAt, unpackReleased } from '../../support/released/folders.ts'
+import { openSeatStore } from '../../support/seat-store.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const FOLDERS = RELEASED.map((held) => [held.version, held.node, held] as const)

@@ -5,7 +5,8 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
 import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { expect, test } from 'vitest'
-import { openSeatStore, SEAT_FILE } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
+import { SEAT_FILE } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
+import { openSeatStore } from '../../../support/seat-store.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
 const PROMISED: Seat = { promised: { counter: 3, node: 'c1-b' as NodeId }, accepted: null }

@@ -36,11 +36,11 @@ import { Credentials } from '../../../../node-runtime/src/daemon/chain/verificat
 import { ArbiterNode } from '../../../../node-runtime/src/daemon/mastership/arbiter/arbiter-node.ts'
 import { EdgeMirror } from '../../../../node-runtime/src/daemon/mastership/arbiter/edge-mirror.ts'
 import { RegistryViews } from '../../../../node-runtime/src/daemon/mastership/authority/registry-views.ts'
-import { openSeatStore } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
 import { systemClock } from '../../../../node-runtime/src/platform/clock.ts'
 import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
 import { ARBITER_KEYS, C1C, trustWith } from '../../../support/samples/arbiter-nodes.ts'
 import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/samples/fixed-network.ts'
+import { openSeatStore } from '../../../support/seat-store.ts'
 
 export const NAMES = [C1A, C1B, C1C] as const
 export const TRUST = trustWith(NAMES)
