@@ -146,16 +146,16 @@ const UNCHECKED: Record<string, readonly RegExp[]> = {
   'the file of the database': [LOST_ID, LOST_TOKENS],
 }
 
-test.each<readonly [string, Flip, boolean?]>([
+test.each<[string, Flip]>([
   ...Object.entries(COLUMNS).flatMap(([table, columns]) =>
-    columns.map((column) => [`${table}.${column}`, inColumn(table, column)] as const),
+    columns.map((column): [string, Flip] => [`${table}.${column}`, inColumn(table, column)]),
   ),
   ['a record', inColumn('state', 'value', ORDER)],
   ['the key of a record', inColumn('state', 'key', ORDER)],
   ['the file of the database', inFile('node.db')],
-  ['a redo file', inFile('node.db-redo', 'node.db-redo2'), true],
-])('[HI3] a flipped bit in %s changes no answer', async (kind, flip, isKilled) => {
-  const [{ answers }, random] = [await storedNode(isKilled), new Random(seedOr(7))]
+  ['a redo file', inFile('node.db-redo', 'node.db-redo2')],
+])('[HI3] a flipped bit in %s changes no answer', async (kind, flip) => {
+  const [{ answers }, random] = [await storedNode(kind === 'a redo file'), new Random(seedOr(7))]
   const right = answers(() => {})
   expect(right.size).toBe(22)
   const wrong: string[] = []
