@@ -5,6 +5,7 @@ import { finish } from '@baton/shared/base/long-work'
 import type { HashFunction } from '@baton/shared/base/step'
 import type { Application } from '@baton/shared/core/chain/application'
 import { type Admission, admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { Trial } from '@baton/shared/core/chain/blocks/trial'
 import { checkedState } from '@baton/shared/core/chain/state/checked-state'
 import { isLacking } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
@@ -43,6 +44,13 @@ export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransact
     try {
       const admission = admitTransaction(hash, chain, signed, noting, ports.application)
       if (!admission.ok) for (const key of keys) checkedState(hash, chain.tree, reader).stateValue(key)
+      // A block that needs the damaged entry would stop a master that nobody can replace.
+      if (admission.ok && admission.kind !== 'executed' && state().results.damage !== null)
+        Trial.of(chain, chain.tip.time, {
+          hash,
+          reader: checkedState(hash, chain.tree, reader),
+          application: ports.application,
+        })?.take(signed, undefined, 'admit')
       if (!admission.ok || admission.kind !== 'executed') return admission
       const { height } = reader.transaction(signed.id)!
       if (height > Math.max(firstTip, chain.tip.height - RECENT_BLOCKS) && height === admission.receipt.height)
