@@ -11,7 +11,7 @@ import { median, round } from './statistics.ts'
 export type AgainstRelease = Record<MasterFault, Pair[]>
 
 export interface Failover extends ClientOutage {
-  /** The median before the fault. */
+  /** The median of the last writes before the fault. */
   readonly usualWaitMs: number
 }
 
@@ -67,7 +67,11 @@ export function againstReleaseRows(figures: AgainstRelease): Row[] {
  * The old master stays dead until the next turn of its side, so it takes no processor time from the other side. A frozen master is killed too: after three
  * thaws, the nodes would wait longer for heartbeats (EL10).
  */
-export async function timeFailover({ network, Client }: Side, fault: MasterFault): Promise<Failover> {
+export async function timeFailover(
+  { network, Client }: Side,
+  fault: MasterFault,
+  warmUpWrites = WARM_UP_WRITES,
+): Promise<Failover> {
   const { clusters } = optionsOf(network.files.context)
   const [scheme, access] = network.isApiClosed ? ['https://', { clusters }] : ['', {}]
   for (const { running, files } of network.nodes) if (!running) network.start(files.node)
@@ -81,7 +85,7 @@ export async function timeFailover({ network, Client }: Side, fault: MasterFault
     const { writes, stop } = await steadyWriter(network, urls, WRITES_PER_SECOND, Client, access)
     let times: { readonly struckAt: number; readonly firstWriteMs: number }
     try {
-      await waitFor('the first writes', WAIT_MS_MAX, () => writes.length >= WARM_UP_WRITES)
+      await waitFor('the first writes', WAIT_MS_MAX, () => writes.length >= warmUpWrites)
       if (network.timeline.isPromotedAbove('c1' as ClusterId, epoch)) continue
       const struckAt = performance.now()
       if (fault === 'kill') await master.kill()
@@ -96,7 +100,7 @@ export async function timeFailover({ network, Client }: Side, fault: MasterFault
       writes.flatMap(({ beganAt, endedAt }) => (endedAt > times.struckAt === isLater ? endedAt - beganAt : []))
     return {
       firstWriteMs: times.firstWriteMs,
-      usualWaitMs: median(waits(false)),
+      usualWaitMs: median(waits(false).slice(-WARM_UP_WRITES)),
       longestWaitMs: round(Math.max(...waits(true))),
     }
   }

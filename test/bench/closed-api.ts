@@ -9,6 +9,9 @@ import { median, round } from './statistics.ts'
 
 export type ClosedApi = readonly Record<'closed' | 'plain', Failover>[]
 
+/** The first writes of a new client wait for its handshakes, and for a node that has just started. */
+const WARM_UP_WRITES = 150
+
 export async function measureClosedApi(runs: number): Promise<ClosedApi> {
   const program = await publishedProgram()
   const start = (isApiClosed: boolean) =>
@@ -16,7 +19,7 @@ export async function measureClosedApi(runs: number): Promise<ClosedApi> {
   const starts = [start(true), start(false)] as const
   try {
     const [closed, plain] = await Promise.all(starts)
-    const time = (network: E2eNetwork) => timeFailover({ network, Client: BatonClient }, 'kill')
+    const time = (network: E2eNetwork) => timeFailover({ network, Client: BatonClient }, 'kill', WARM_UP_WRITES)
     const pairs = []
     for (let run = 0; run <= runs; run++) pairs.push({ closed: await time(closed), plain: await time(plain) })
     // The first pair does not count: the clients are cold, and the arbiters are in their start-up grace.
