@@ -1,5 +1,6 @@
 /** What one process measures. The daemon's own classes make the figures, from the commits, timers and pings of the world. */
 import type { NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { Measured } from '@baton/shared/core/node/io'
 import type { NodeEngine } from '@baton/shared/formats/engine-report'
 import { CommitTimes } from '../../../node-runtime/src/daemon/mastership/commit-times.ts'
@@ -36,7 +37,11 @@ export class Gauges {
     this.#host = host
     this.#links = links
     this.#engines = engines
-    host.onCommit = (ms) => this.#commits.add({ at: host.clock.now(), ms, waitedMs: ms })
+    host.onCommit = (ms) => {
+      this.#commits.add({ at: host.clock.now(), ms, waitedMs: ms })
+      // The daemon's thread joins a sync that takes longer.
+      if (ms > LIMITS.backgroundSyncMs) this.#commits.blocked(ms - LIMITS.backgroundSyncMs)
+    }
   }
 
   read(): Measured {

@@ -2,11 +2,14 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { join } from 'node:path'
 import type { Log } from '@baton/shared/base/log'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { pong, readAsk, type SignAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
+import { bytesField, Message, messageOf } from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import { Channel } from '../../../node-runtime/src/daemon/engines/cometbft/link/channel.ts'
+import { secretConnection } from '../../../node-runtime/src/daemon/engines/cometbft/link/secret-connection.ts'
+import { pong, readAsk, type SignAsk, voteIn } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
 import { RecentVotes } from '../../../node-runtime/src/daemon/engines/cometbft/recent-votes.ts'
 import { type StrandedPorts, StrandedVotes } from '../../../node-runtime/src/daemon/engines/cometbft/stranded-votes.ts'
 
@@ -41,6 +44,54 @@ function strandedVotes(more: Partial<StrandedPorts> = {}) {
   })
   return { stranded, sign }
 }
+
+/** A daemon that is deciding the height of `PRECOMMIT` without any vote, and takes those of a peer. Its cluster signs. */
+async function withDaemon(more: Partial<StrandedPorts>) {
+  const votes: Uint8Array[] = []
+  const round_state = { 'height/round/step': `${request.height}/0/6`, height_vote_set: [] }
+  const rpc = createServer((_, response) => response.end(JSON.stringify({ result: { round_state } })))
+  const p2p = createTcpServer(async (socket) => {
+    const channel = await secretConnection(Channel.of(socket.on('error', () => {})))
+    // Both sides describe themselves. Then come the vote and a ping, which gets a pong.
+    channel.send(messageOf([]))
+    await channel.receive()
+    votes.push(new Message(await channel.receive()).bytes(3))
+    await channel.receive()
+    channel.send(messageOf([bytesField(2, new Uint8Array(0))]))
+  })
+  await Promise.all([rpc, p2p].map((server) => once(server.listen(0, '127.0.0.1'), 'listening')))
+  onTestFinished(() => void [rpc.close(), p2p.close()])
+  const [url, peers] = [rpc, p2p].map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const log = { info() {}, warn: expect.unreachable } as unknown as Log
+  const { stranded, sign } = strandedVotes({ url: `http://${url}`, listenAddress: () => peers!, log, ...more })
+  sign.mockResolvedValue(voteIn(recorded('precommit', 'answer'), PRECOMMIT))
+  return { stranded, sign, votes }
+}
+
+test('[SG15] a lacking vote is handed over at the first block of a chain that begins above 1', async () => {
+  expect(request.height).toBeGreaterThan(1)
+  const onHanded = vi.fn()
+  const { stranded, sign, votes } = await withDaemon({ onHanded })
+  const clock = vi.spyOn(performance, 'now')
+  onTestFinished(() => clock.mockRestore())
+  for (const at of [0, 2_000]) {
+    clock.mockReturnValue(at)
+    await stranded.look(0, true)
+  }
+  expect([sign.mock.calls.length, votes.length, onHanded.mock.calls.length]).toEqual([1, 1, 1])
+})
+
+test.each([0, request.height - 1])(
+  '[SG15] a late vote that the daemon has got counts once, and is not signed again: last block %i',
+  async (decided) => {
+    const onSignedLate = vi.fn()
+    const { stranded, sign, votes } = await withDaemon({ onSignedLate })
+    await stranded.inTurnWith(refuse)(PRECOMMIT)
+    await stranded.signLate(decided)
+    await stranded.signLate(decided)
+    expect([sign.mock.calls, votes.length, onSignedLate.mock.calls]).toEqual([[[PRECOMMIT]], 1, [[request]]])
+  },
+)
 
 test('[SG15] a new master signs the vote that it has just refused, before the next request of its daemon', async () => {
   const { stranded, sign } = strandedVotes()

@@ -56,6 +56,20 @@ describe.each([
   })
 })
 
+test('[SP4] a disk that stalls in too few commits for their figure is named all the same', () => {
+  const world = measured()
+  const host = world.host('c1-n2')
+  const commit = host.onCommit!
+  let commits = 0
+  host.onCommit = (ms) => {
+    commit(ms)
+    // It holds for the next commit.
+    host.slowness = { ...WELL, diskMs: ++commits % 9 === 0 ? 900 : 0 }
+  }
+  world.run(30_000, () => alertOf(world, 'c1-n2') !== null)
+  expect(alertOf(world, 'c1-n2')).toMatch(/c1-n2 is slow: a commit to its disk takes 70\d ms/)
+})
+
 test.each([{ diskMs: 100 }, { processorMs: 40 }, { linkMs: 30 }])(
   '[SP4] a network that is slow as a whole switches nothing: %o',
   (slowness) => {

@@ -1,15 +1,12 @@
 /** A thread that the disk blocks is not idle. That must not hide the slow disk. */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { LIMITS } from '@baton/shared/base/limits'
 import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
-import type { Measured } from '@baton/shared/core/node/io'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { measureSpeed } from '../../../../node-runtime/src/daemon/mastership/measure-speed.ts'
+import { CommitTimes } from '../../../../node-runtime/src/daemon/mastership/commit-times.ts'
 import { openSeatStore } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
-import { diskWaitMs } from '../../../../node-runtime/src/platform/disk-wait.ts'
-import { PROBE_MS } from '../../../../node-runtime/src/platform/processor-wait.ts'
+import { diskWaitMs, onDiskWait } from '../../../../node-runtime/src/platform/disk-wait.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
@@ -56,38 +53,19 @@ test('[SP4] a commit has waited for the disk while the thread joined its sync', 
   expect(await waitedMsOf(() => {})).toBeGreaterThan(SLOW_MS - 1)
 })
 
-/** The figures after a write of the arbiter has blocked a node, which then had its timers on time for `idleMs`. */
-function measuredAfterStall(idleMs: number): Measured {
-  const jobs = new Map<number, () => void>()
-  const enqueue = vi.fn<(input: Measured) => void>()
-  let now = 0
-  const node = {
-    config: { node: 'c1-n1' },
-    clock: { now: () => now },
-    job: ({ everyMs }: { everyMs: number }, work: () => void) => jobs.set(everyMs, work),
-    state: () => ({ election: { view: null, peers: new Map() }, guard: { role: { kind: 'following' } } }),
-    on() {},
-    links: () => ({ open: () => [] }),
-    lateness: { probe() {}, ms: () => 0 },
-    alerts: { watchAll() {} },
-    enqueue,
-  }
-  measureSpeed(node as never, { isSignerSlow: () => false, reports: () => [] }, () => false)
-  const [probe, measure, seat] = [jobs.get(PROBE_MS)!, jobs.get(LIMITS.measureEveryMs)!, slowSeat()]
-  probe()
-  measure()
-  const before = diskWaitMs()
+/** The figure after a write of the arbiter has blocked the thread, which was then idle for `idleMs`. */
+function diskMsAfterStall(idleMs: number): number | null {
+  const [times, seat, before] = [new CommitTimes(), slowSeat(), diskWaitMs()]
+  onDiskWait((ms) => times.blocked(ms))
+  onTestFinished(() => onDiskWait(() => {}))
   seat.keep(NO_SEAT)
-  now += diskWaitMs() - before
-  for (const end = now + idleMs; now < end; probe()) now += PROBE_MS
-  measure()
-  return enqueue.mock.lastCall![0]
+  return times.diskMs(diskWaitMs() - before + idleMs)
 }
 
 test('[SP4] a stall of the disk is the figure of the disk', () => {
-  expect(measuredAfterStall(SLOW_MS).diskMs).toBeGreaterThan(SLOW_MS - 1)
+  expect(diskMsAfterStall(SLOW_MS)).toBeGreaterThan(SLOW_MS - 1)
 })
 
 test('[SP4] a stall that takes a small part of the time is no figure of the disk', () => {
-  expect(measuredAfterStall(100 * SLOW_MS).diskMs).toBeNull()
+  expect(diskMsAfterStall(100 * SLOW_MS)).toBeNull()
 })
