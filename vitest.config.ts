@@ -22,6 +22,9 @@ const ALONE = { ...NATIVE, fileParallelism: false, globalSetup: './test/checks/l
 // `baton submit` remembers paid files there, and those of tests do not belong into the home folder.
 const state = mkdtempSync(join(tmpdir(), 'baton-state-'))
 process.env.XDG_STATE_HOME = state
+// A developer's context would send the commands of tests to a real network.
+process.env.XDG_CONFIG_HOME = state
+delete process.env.BATON_CONTEXT
 process.once('exit', () => rmSync(state, { recursive: true, force: true }))
 
 /** What a test gets from outside: the tools that the checks have installed, and the seed that replaces the named ones. */

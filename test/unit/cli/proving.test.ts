@@ -1,9 +1,10 @@
 /** The commands that prove, and what exports show of a sale. */
-import { appendFileSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAccount } from '@baton/shared/base/codec/account'
-import { afterAll, afterEach, expect, test } from 'vitest'
+import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
 import { decimalsIn } from '../../../node-runtime/src/cli/chain/amounts.ts'
+import { ProgressFile } from '../../../node-runtime/src/ledger-tools/submit/progress-file.ts'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from '../client/proving-node.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -100,4 +101,19 @@ test('[CLI14] beside an archive, decimals are proven by a node only if the user 
   const decimals = async (more: object) =>
     (await decimalsIn(() => expect.unreachable(), [{ asset: 'c1/eur' }], { ...options, ...more })).get('c1/eur')
   expect([await decimals({}), await decimals({ url: [node.liar.url] })]).toEqual([undefined, 2])
+})
+
+test('[CLI3] only their owner can read exports, saved proofs and progress files', async () => {
+  const umask = process.umask(0o022)
+  onTestFinished(() => void process.umask(umask))
+  await baton('export', 'transactions', '--out', 'own.csv')
+  await baton('query', 'record', 'invoice/1', ...GENESIS, '--save', 'own.json')
+  const progress = new ProgressFile(pathOf('own.progress'), {
+    network: node.genesis.network,
+    genesis: null,
+    signer: null,
+  })
+  await progress.begin().finally(() => progress.close())
+  const modes = ['own.csv', 'own.json', 'own.progress'].map((name) => statSync(pathOf(name)).mode & 0o777)
+  expect(modes).toEqual([0o600, 0o600, 0o600])
 })
