@@ -141,16 +141,9 @@ describe('a node that joins a running network', () => {
     await waitFor('the other node to be its standby', STEP_MS_MAX, async () => {
       return (await network.status(before.name))?.syncSet.includes(other as never)
     })
-    const nodes = await runBaton([
-      'node',
-      'list',
-      '--genesis',
-      network.files.genesisFile,
-      ...authority(),
-      '--cluster',
-      'c1',
-    ])
-    expect(nodes.stdout).toContain(publicKey)
+    const list = ['node', 'list', '--cluster', 'c1', '--json', '--genesis', network.files.genesisFile]
+    const nodes = await operate(network, 'c1', ...list)
+    expect(nodes.output).toContain(publicKey)
     expect(load.failures).toEqual([])
     await load.stop()
   })
