@@ -6,6 +6,7 @@ import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { baton as run } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { operate } from '../../support/e2e/operator.ts'
 
 const PER_SECOND = 30
 const STEP_MS_MAX = 60_000
@@ -79,15 +80,7 @@ test('[MJ1, ID2] an arbiter node that lost its host, disk and key returns with a
   // The control plane learns of the key from the arbiter nodes, and accepts the node.
   await network.startAuthority()
   await waitFor('its session with the control plane', STEP_MS_MAX, async () => {
-    const listed = await run(
-      'node',
-      'list',
-      '--genesis',
-      genesisFile,
-      '--authority-url',
-      network.authorityUrl,
-      '--json',
-    )
+    const listed = await operate(network, 'c1', 'node', 'list', '--genesis', genesisFile, '--json')
     return listed.output.includes(publicKey)
   })
   await load.more(PER_SECOND)

@@ -23,6 +23,7 @@ afterAll(() => network?.stop())
 
 const genesis = () => ['--genesis', network.files.genesisFile]
 const controlPlane = () => ['--authority-url', network.authorityUrl]
+const showAtControlPlane = (...more: string[]) => operate(network, 'c1', 'policy', 'show', ...genesis(), ...more)
 const throughNode = (node: string) => ['--url', network.node(node).files.apiAddress]
 
 function tryChange(cluster: string, ...options: string[]) {
@@ -134,8 +135,8 @@ test('[PO7] the members change the policy of the network, and nodes and control 
     )
   }
   expect(await baton('member', 'submit', ...copies, ...node)).toMatchObject({ status: 0 })
-  for (const source of [controlPlane(), throughNode('c2-n3')]) {
-    const shown = async () => (await baton('policy', 'show', ...genesis(), ...source)).output
+  for (const show of [showAtControlPlane, () => baton('policy', 'show', ...genesis(), ...throughNode('c2-n3'))]) {
+    const shown = async () => (await show()).output
     await expect.poll(shown, SOON).toMatch(/heartbeatBlockMs: 2000\s+preferredSite: y[\s\S]*audit.threshold: 5/)
   }
   expect(await network.epochs()).toEqual(epochs)
@@ -167,9 +168,7 @@ test(
     expect((await baton('policy', 'send', kept, ...genesis(), ...controlPlane())).errors).toContain(
       'already has policy 3',
     )
-    expect((await baton('policy', 'show', ...genesis(), ...controlPlane())).output).toMatch(
-      /c1 +3 +wan +required[\s\S]*c1-n3 is not heard/,
-    )
+    expect((await showAtControlPlane()).output).toMatch(/c1 +3 +wan +required[\s\S]*c1-n3 is not heard/)
     expect((await baton('node', 'send', kept, ...genesis(), ...controlPlane())).errors).toContain(
       'another change came first',
     )
@@ -195,8 +194,7 @@ test(
     expect(unrecorded.errors).toContain('policy 4 of c1 was sent, but the arbiter did not confirm it')
     await load.more(10)
     await network.startAuthority()
-    const shown = async () =>
-      (await baton('policy', 'show', ...genesis(), ...controlPlane(), '--cluster', 'c1', '--json')).output
+    const shown = async () => (await showAtControlPlane('--cluster', 'c1', '--json')).output
     await expect.poll(async () => JSON.parse(await shown()), SOON).toMatchObject({ sequence: 4, recordedPolicy: 4 })
     for (const node of others) network.start(node)
     await network.whole()

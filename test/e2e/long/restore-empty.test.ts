@@ -119,8 +119,8 @@ test('[RG13] a policy, and a member that genesis does not name, come back', asyn
   await ann.startEmpty()
   const published = async (what: string) => (await fetch(`${network.authorityUrl}/v1/networks/e2e/${what}`)).json()
   await expect.poll(() => published('masters'), SOON).toMatchObject({ masters: [{ generation: 1 }, { generation: 1 }] })
-  const source = ['--genesis', network.files.genesisFile, '--authority-url', network.authorityUrl]
-  const { output } = await baton('policy', 'show', ...source, '--cluster', 'c1', '--json')
+  const source = ['--genesis', network.files.genesisFile]
+  const { output } = await operate(network, 'c1', 'policy', 'show', ...source, '--cluster', 'c1', '--json')
   expect(JSON.parse(output)).toMatchObject({ sequence: 1, recordedPolicy: 1 })
   await ann.failOver()
 })
