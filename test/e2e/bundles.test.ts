@@ -142,9 +142,10 @@ test('[LE13, LE18] where format 1 is refused, an owner still replaces its minter
     '--owner-key',
     ownerKey(),
   ]
-  const out = ['--out', at('rotation.jws'), '--minter-out', at('minter.jsonl'), '--minter-until', `${until}`]
+  const out = ['--out', at('rotation.jws'), '--minter-until', `${until}`]
   await done(...rotate, '--new-owner-key', at('bob.json'), ...out)
-  expect(readFileSync(at('minter.jsonl'), 'utf8')).toContain('signed')
+  const [, signed] = /^transaction:(.+)$/m.exec(readFileSync(at('rotation.jws'), 'utf8'))!
+  writeFileSync(at('minter.jsonl'), JSON.stringify({ signed }))
   await done('submit', at('minter.jsonl'), '--url', url)
   expect(await answer('minter', bob.publicKey)).toMatchObject({ mints: true })
 })

@@ -78,7 +78,12 @@ export async function arbiterUrl(named: string | undefined, held: HeldToken): Pr
 
 function connect(named: string, { text: token, operator }: HeldToken): Connection {
   const url = authorityUrlOf(named)
-  const client = new AuthorityClient({ url, network: operator.network, token, ...arbiterTrust(url, apiCredentials()) })
+  const client = new AuthorityClient({
+    url,
+    network: operator.network,
+    token,
+    ...arbiterTrust(url, apiCredentials(), operator.cluster),
+  })
   return { client, url, token, operator }
 }
 

@@ -29,8 +29,9 @@ export function apiCredentials(
   return { ...read('token', 'BATON_API_TOKEN_FILE'), ...(hasTls && { tls }), ...(clusters.length > 0 && { clusters }) }
 }
 
-/** Whom to trust at the address of an arbiter. It may be a node (MJ1), but no node may answer for the control plane of the context. */
-export function arbiterTrust(url: string, { tls, clusters = [] }: ApiCredentials): ServerTrust {
+/** Whom to trust at the address of an arbiter. It may be a node (MJ1), but no node may answer for the control plane of the context, or for another cluster. */
+export function arbiterTrust(url: string, { tls, clusters: all = [] }: ApiCredentials, cluster?: string): ServerTrust {
+  const clusters = all.filter((one) => one.cluster === (cluster ?? one.cluster))
   const isControlPlane = url === commandContext().authorityUrl
   const isKnown = async (socket: TLSSocket) => (await provenCluster(socket, clusters)) !== null
   const isNode = clusters.some(({ urls }) => urls.some((one) => [one, `https://${one}`].includes(url)))

@@ -87,7 +87,8 @@ function orUndefined<Value>(read: () => Value): Value | undefined {
 }
 
 /** MJ1: a control plane gets no operator token of such a cluster unless the user names it, because it could use the token at the nodes. */
-export function isOwnArbiter(cluster: string, { genesisFile }: CommandContext = commandContext()): boolean {
+export function isOwnArbiter(cluster: string, { genesisFile, clusters }: CommandContext = commandContext()): boolean {
+  if (clusters.some((one) => one.cluster === cluster && one.isOwnArbiter)) return true
   const read = genesisFile === undefined ? null : readGenesis(genesisFile)
   return read?.ok === true && read.value.clusters.some((one) => one.cluster === cluster && one.arbiter !== undefined)
 }

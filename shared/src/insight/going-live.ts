@@ -24,13 +24,15 @@ export interface Gap {
 export interface LiveFacts {
   readonly cluster: string
   /** Null: only its own host reaches it. */
-  readonly api: { readonly hasTls: boolean; readonly asksClients: boolean } | null
+  readonly api: { readonly hasTls: boolean; readonly asksClients: boolean; readonly tellsReasons?: boolean } | null
   /** Set if it is plain HTTP on another host. */
   readonly plainAuthorityUrl: string | null
   /** The settings of the ledger that are 1, although genesis has not chosen that. */
   readonly openSettings: readonly ('unknown-keys' | 'format-1')[]
   readonly voters: number
   readonly height: number
+  /** Version 1 of the ledger rules has no settings. */
+  readonly isRules1?: boolean
   readonly durability: ClusterPolicy['durability']
   /** The nodes of its cluster. */
   readonly nodes: readonly { readonly node: string; readonly site: string }[]
@@ -53,16 +55,20 @@ export function gapsOf(facts: LiveFacts): readonly Gap[] {
   const { api, plainAuthorityUrl, voters, nodes, cluster } = facts
   const gaps: Gap[] = []
   const add = (code: (typeof GAP_CODES)[number], why: string, fix: string) => gaps.push({ code, why, fix })
-  if (api !== null && !(api.hasTls && api.asksClients)) {
-    const why = api.asksClients ? 'the API has no TLS' : 'the API answers everybody who reaches its port'
+  if (api !== null && (!api.hasTls || !api.asksClients || api.tellsReasons)) {
+    const why = !api.asksClients
+      ? 'the API answers everybody who reaches its port'
+      : api.hasTls
+        ? 'the probes of the API tell everybody their reasons'
+        : 'the API has no TLS'
     add(
       'api-open',
       why,
-      `give its clients a context (baton operator create). In the node's folder: baton config secure; ${RESTART}`,
+      `make contexts for its clients (baton operator create), which they use from the first closed node on. In the node's folder: baton config secure; ${RESTART}`,
     )
   }
   if (plainAuthorityUrl !== null) {
-    const fix = `give it a certificate. In the node's folder: baton config secure --authority-url https://ADDRESS; ${RESTART}`
+    const fix = `put a proxy with a certificate at a second port. In the node's folder: baton config secure --authority-url https://ADDRESS; ${RESTART}`
     add('control-plane-plain', `the control plane at ${plainAuthorityUrl} has no TLS`, fix)
   }
   for (const setting of facts.openSettings) {
@@ -72,7 +78,11 @@ export function gapsOf(facts: LiveFacts): readonly Gap[] {
     )
     const first = setting === 'unknown-keys' ? 'admit the keys in use' : 'replace mint and transfer in your programs'
     const approve = voters === 1 ? '' : ', which the other members approve'
-    add(setting, SETTINGS[setting], `${first}. Then: echo '${line}' | baton submit - --key OWNER-KEY${approve}`)
+    add(
+      setting,
+      SETTINGS[setting],
+      `${facts.isRules1 ? 'raise the ledger rules (baton rules vote), and ' : ''}${first}. Then: echo '${line}' | baton submit - --key OWNER-KEY${approve}`,
+    )
   }
   if (voters === 1 && facts.durability !== 'required' && nodes.length > 0 && siteThatLeavesOne(nodes) === null) {
     const fix = `baton policy change --cluster ${cluster} --durability required --reason 'two disks' --owner-key FILE`

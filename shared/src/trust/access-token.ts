@@ -32,7 +32,7 @@ export async function verifyAccessToken(
   const signers = await signersOf(known, token, now)
   if (!signers.ok) return signers
   const verified = await verifyBound(known.trust, 'accessToken', jws, signers.value)
-  if (!verified.ok) return refused(verified.why)
+  if (!verified.ok) return refused(`${verified.why}. If the owner has replaced its key, ask for a new context`)
   if (now >= token.expiresAt) return refused(`the token of ${token.name} expired at ${isoDate(token.expiresAt)}`)
   return known.revocations.ofOperator(token) === null
     ? success(token)

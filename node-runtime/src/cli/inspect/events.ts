@@ -3,6 +3,7 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { EVENT_KINDS } from '@baton/shared/wire/event-kinds'
+import { apiCredentials, arbiterTrust } from '../../client/api-credentials.ts'
 import type { AuthorityClient, ToldEvent } from '../../client/authority-client.ts'
 import { endWithOutput, printJson, printLines } from '../../platform/program/command-io.ts'
 import { nearest } from '../../setup/config/nearest.ts'
@@ -17,7 +18,8 @@ export async function events(cluster: string, options: Options['events']): Promi
   checkKinds(kinds ?? [])
   const isWanted = ({ event }: ToldEvent) => kinds === undefined || kinds.includes(event.event)
   endWithOutput()
-  const shown = connected({ cluster }, options, async ({ client }) => {
+  const shown = connected({ cluster }, options, async ({ client, url }) => {
+    if (arbiterTrust(url, apiCredentials()).isNode) throw new BatonError('NOT_FOUND', `${url} is a node`)
     let seen = after
     if (last !== undefined) {
       const newest = await newestEvents(client, cluster, { last, after, isWanted })

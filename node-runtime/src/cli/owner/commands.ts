@@ -344,7 +344,7 @@ function addPolicy(program: Command) {
   const change = asking(signed(policy.command('change')))
     .description('change the policy of your cluster while it runs; what no option names stays as it is')
     .requiredOption('--cluster <name>', 'cluster of the owner')
-    .requiredOption('--reason <text>', 'reason, visible to all members')
+    .requiredOption('--reason <text>', 'reason, which is public')
     .addOption(new Option('--preset <name>', 'timing between the hosts').choices(['fast', 'lan', 'metro', 'wan']))
     .option('--heartbeat-ms <ms>', 'time between heartbeats, in place of that of the preset', wholeNumber)
     .option('--suspect-after-ms <ms>', 'silence after which a master is suspected', wholeNumber)
@@ -400,7 +400,7 @@ function revoking(command: Command) {
 function announcing(command: Command, what: string) {
   return signed(command)
     .requiredOption('--cluster <name>', 'cluster of the owner')
-    .requiredOption('--reason <text>', 'reason, visible to all members')
+    .requiredOption('--reason <text>', 'reason, which is public')
     .option('--authority-url <url>', `address of the control plane, to send ${what} at once`)
     .option('--url <address>', `API address of a node, to send ${what} without a control plane`, collect)
     .option('--out <file>', `file for ${what}, to be sent later with \`baton node send\``)

@@ -38,7 +38,7 @@ export async function rotateOnLedger(wanted: LedgerRotation, where: Where): Prom
     const { code = 'UNREACHABLE', remedy } = cause as Partial<BatonError>
     return new BatonError(
       code,
-      `the control plane has the new owner key, but the ledger does not: ${messageOf(cause)}`,
+      `the control plane has the new owner key, but the ledger ${code === 'TRANSACTION_REJECTED' ? 'does not' : 'may not'}: ${messageOf(cause)}`,
       {
         why: 'the rotation is only half done',
         remedy: `keep the old key. ${code === 'TRANSACTION_REJECTED' ? remedy : 'Repeat this command when the chain moves, if need be with --url of a node, and BATON_CONTEXT'}`,
@@ -86,7 +86,12 @@ function rejected(why: string, remedy: string): BatonError {
 async function clientOf({ genesis, trust, rotation, apiToken }: LedgerRotation, where: Where): Promise<BatonClient> {
   const { token, clusters = [], ...credentials } = apiCredentials()
   const { cluster } = rotation
-  const own = { cluster, urls: [], ownerKeys: ownerKeysOf(trust, cluster), apiToken }
+  const own = {
+    cluster,
+    urls: clusters.flatMap((one) => (one.cluster === cluster ? one.urls : [])),
+    ownerKeys: ownerKeysOf(trust, cluster),
+    apiToken,
+  }
   const options = { ...credentials, genesis, clusters: [...(apiToken ? [own] : []), ...clusters], retryForMs: RETRY_MS }
   const named = namedUrls(where.url)
   if (named.length > 0)

@@ -26,7 +26,9 @@ export async function configSecure(named: string, { authorityUrl, json }: Option
   const lacksTokens = (api.files.tokens ?? api.files.clientAuthority) === undefined
   const settings: readonly Setting[] = [
     ...(lacksTokens ? [['api', 'tokens', TOKENS_FILE.path] as const] : []),
-    ...(api.files.certificate === undefined ? [['api', 'tls', true] as const] : []),
+    ...(api.files.certificate === undefined || !(api.hidesReasons ?? api.explainsProbes)
+      ? [['api', 'tls', true] as const]
+      : []),
     ...(authorityUrl === undefined ? [] : [['authority', 'url', newAuthorityUrlOf(authorityUrl)] as const]),
   ]
   const text = settings.reduce((toml, setting) => withSetting(file, toml, setting), readText(file))

@@ -2,11 +2,12 @@
 
 import { join } from 'node:path'
 import { messageOf } from '@baton/shared/base/errors'
+import type { AccessToken } from '@baton/shared/formats/statements/types'
 import { verifyAccessToken } from '@baton/shared/trust/access-token'
 import { ownerKeysOf } from '@baton/shared/trust/owner-keys'
-import { verifyStatement } from '@baton/shared/trust/statements'
+import { peekStatement, verifyStatement } from '@baton/shared/trust/statements'
 import { withReserve } from '../../platform/files/reserve.ts'
-import { contextText } from '../../setup/config/context.ts'
+import { contextText, ownArbiterIn } from '../../setup/config/context.ts'
 import { NODE_CONTEXT_FILE } from '../../setup/config/context-file.ts'
 import { signAsNode } from '../../setup/identity/access-token.ts'
 import { keepApiCertificate } from '../../setup/identity/api-certificate.ts'
@@ -22,6 +23,8 @@ export function keepApiAccess(node: Node) {
   const { genesis, cluster, dataFolder, api } = config
   let certified = ''
   let written = ''
+  /** For the API, as it was written. If the owner revokes it, the node writes another. */
+  let token: AccessToken | null = null
 
   async function renewCertificate(): Promise<void> {
     const identity = carried.identity!
@@ -37,12 +40,21 @@ export function keepApiAccess(node: Node) {
     const urls = others.map(({ apiAddress }) => `${scheme}://${apiAddress}`)
     const ownerKeys = ownerKeysOf(notices.trust, cluster)
     const wanted = JSON.stringify([identity.certificateJws, urls, ownerKeys])
-    if (wanted === written) return
+    if (wanted === written && (token === null || notices.revocations.ofOperator(token) === null)) return
     const sign = (audience: 'api' | 'registry') => signAsNode(genesis, identity, { audience, expiresAt: NEVER })
-    const access = { cluster, urls, ownerKeys, apiToken: await sign('api'), registryToken: await sign('registry') }
+    const access = {
+      cluster,
+      urls,
+      ownerKeys,
+      ...ownArbiterIn(notices.trust, cluster),
+      apiToken: await sign('api'),
+      registryToken: await sign('registry'),
+    }
     const text = contextText({ genesis, authorityUrl: config.authorityUrl ?? undefined, clusters: [access] })
     withReserve(dataFolder, () => replaceFile(join(dataFolder, NODE_CONTEXT_FILE), text, true))
     written = wanted
+    const read = peekStatement('accessToken', access.apiToken)
+    token = read.ok ? read.payload : null
   }
 
   let lastFailure = ''
@@ -71,10 +83,11 @@ export function keepApiAccess(node: Node) {
         return its === cluster ? null : `it is for the nodes of ${its}, and this node belongs to ${cluster}`
       }
       // A node whose certificate has expired runs on, and its operator must still be able to ask it why.
-      const { keys, certificate } = carried.identity!
+      const { keys, certificate, certificateJws } = carried.identity!
       const own = await verifyStatement('accessToken', token, [keys.publicKey])
-      const isOwn = own.ok && own.payload.audience === 'api' && notices.revocations.of(certificate) === null
-      return isOwn ? null : verified.why
+      if (!own.ok || own.payload.audience !== 'api' || own.payload.certificate !== certificateJws) return verified.why
+      const revoked = notices.revocations.of(certificate) ?? notices.revocations.ofOperator(own.payload)
+      return revoked === null && clock.wallNow() < own.payload.expiresAt ? null : verified.why
     },
   }
 }

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BatonError } from '@baton/shared/base/errors'
+import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { newestSet } from '@baton/shared/formats/members/member-list'
 import { gapsOf, type LiveFacts } from '@baton/shared/insight/going-live'
 import { ownerKeysOf } from '@baton/shared/trust/owner-keys'
@@ -62,7 +63,11 @@ export function watchGaps(node: Node, service: Pick<NodeService, 'query'>): void
     if (found === null) return undefined
     const { chain, election, config: running } = state()
     const { certificate, tokens, clientAuthority } = api.files
-    const protection = { hasTls: certificate !== undefined, asksClients: (tokens ?? clientAuthority) !== undefined }
+    const protection = {
+      hasTls: certificate !== undefined,
+      asksClients: (tokens ?? clientAuthority) !== undefined,
+      tellsReasons: !(api.hidesReasons ?? api.explainsProbes),
+    }
     return gapsOf({
       ...found,
       cluster,
@@ -70,6 +75,7 @@ export function watchGaps(node: Node, service: Pick<NodeService, 'query'>): void
       plainAuthorityUrl: authorityUrl !== null && isPlainToOtherHost(authorityUrl) ? authorityUrl : null,
       voters: newestSet(chain.members).voters.length,
       height: chain.tip.height,
+      isRules1: rulesAt(chain.votes, chain.tip.height) < 2,
       durability: running.guard.durability,
       nodes: election.view?.members.filter(({ revoked }) => !revoked) ?? [],
       // SG10: beside a validator, Baton's own chain has nothing to save.

@@ -77,7 +77,11 @@ export class ProgressFile {
   /** Replaces the file in one step. */
   async begin(run = newRun(), entries: readonly Entry[] = []): Promise<Progress> {
     await this.#closeProgress()
-    replaceFile(this.path, [{ format: FORMAT, run, ...this.#submitter } as const, ...entries].map(asLine).join(''))
+    replaceFile(
+      this.path,
+      [{ format: FORMAT, run, ...this.#submitter } as const, ...entries].map(asLine).join(''),
+      true,
+    )
     this.#progress = new Progress(this.path, run)
     return this.#progress
   }

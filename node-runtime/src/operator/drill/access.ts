@@ -54,7 +54,7 @@ export class Access {
     this.#arbiters = new Map(
       tokens.map(({ text: token, operator: { network, cluster } }) => [
         cluster,
-        new AuthorityClient({ url, network, token, ...arbiterTrust(url, credentials) }),
+        new AuthorityClient({ url, network, token, ...arbiterTrust(url, credentials, cluster) }),
       ]),
     )
   }

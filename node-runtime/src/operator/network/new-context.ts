@@ -1,4 +1,5 @@
 /** ID13: signs the tokens of one holder in one cluster, and makes that part of a context. */
+
 import { randomUUID } from 'node:crypto'
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -8,6 +9,7 @@ import { ownerKeysOf } from '@baton/shared/trust/owner-keys'
 import type { SignBytes } from '@baton/shared/trust/statements'
 import { isLoopback, parseAddress } from '../../platform/sockets/address.ts'
 import type { Context } from '../../setup/config/context.ts'
+import { ownArbiterIn } from '../../setup/config/context.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
 import { type OperatorTokenRequest, signOperatorToken } from '../../setup/identity/operator-token.ts'
 import { signAsOwner } from '../../setup/identity/owner-signer.ts'
@@ -35,10 +37,12 @@ export async function signAccess(
   const operator = role === 'client' ? null : await signOperatorToken(genesis, { ...holder, role }, sign, ownerChanges)
   const id = operator?.payload.id ?? datedId(randomUUID(), expiresAt)
   const payload = { network: genesis.network, cluster, name: holder.name, id, expiresAt, audience: 'api' } as const
+  const trust = await ownersOf(genesis, ownerChanges)
   return {
     cluster,
     urls: [...urls],
-    ownerKeys: ownerKeysOf(await ownersOf(genesis, ownerChanges), cluster),
+    ownerKeys: ownerKeysOf(trust, cluster),
+    ...ownArbiterIn(trust, cluster),
     tokenId: id,
     apiToken: await signAsOwner(genesis, 'accessToken', payload, sign, ownerChanges),
     operatorToken: operator?.token,

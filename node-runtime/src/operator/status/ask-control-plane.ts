@@ -41,6 +41,10 @@ async function overviewAt(url: string): Promise<Overview | null> {
   const token = file ? readText(file).trim() : commandContext().clusters.find((one) => one.operatorToken)?.operatorToken
   const read = peekStatement('operatorToken', token ?? '')
   if (!read.ok || isOwnArbiter(read.payload.cluster)) return null
-  const http = new AuthorityHttp(url, { token, answerMs: SEARCH_MS, ...arbiterTrust(url, apiCredentials()) })
+  const http = new AuthorityHttp(url, {
+    token,
+    answerMs: SEARCH_MS,
+    ...arbiterTrust(url, apiCredentials(), read.payload.cluster),
+  })
   return inert(await http.ask(overviewSchema, `/v1/networks/${read.payload.network}/overview`))
 }

@@ -1,8 +1,11 @@
 /** ID13: a *context* is the one file that gives an operator or a program access to a network: addresses, genesis, trust and tokens. */
+
 import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
-import { parseGenesis } from '@baton/shared/formats/genesis/schema'
+import { clusterOf, parseGenesis } from '@baton/shared/formats/genesis/schema'
+import type { Trust } from '@baton/shared/trust/authority-keys'
 import * as z from 'zod'
 
 export const CONTEXT_FORMAT = 'baton-context/1'
@@ -26,6 +29,8 @@ const contextSchema = z.object({
       /** A revocation of this id ends the tokens. */
       tokenId: z.string().optional(),
       operatorToken: token.optional(),
+      /** MJ1: that token is for its nodes only. Genesis does not say this of a member that has joined later. */
+      isOwnArbiter: z.boolean().optional(),
       /** In the context of a node, which has no operator token. */
       registryToken: token.optional(),
     }),
@@ -35,6 +40,10 @@ const contextSchema = z.object({
 
 export interface Context extends Omit<z.infer<typeof contextSchema>, 'format' | 'genesis'> {
   readonly genesis: Genesis
+}
+
+export function ownArbiterIn(trust: Trust, cluster: ClusterId): { readonly isOwnArbiter?: true } {
+  return clusterOf(trust, cluster)?.arbiter === undefined ? {} : { isOwnArbiter: true }
 }
 
 export function contextText({ genesis, ...context }: Context): string {

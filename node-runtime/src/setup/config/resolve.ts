@@ -79,7 +79,7 @@ export function resolveConfig(
 }
 
 function resolveApi(
-  { names, tls, explainProbes = tls !== true, certificate, key, clientAuthority, tokens, ...others }: Settings['api'],
+  { names, tls, explainProbes, certificate, key, clientAuthority, tokens, ...others }: Settings['api'],
   dataFolder: string,
 ) {
   const made = tls === true && certificate === undefined ? join(dataFolder, API_CERTIFICATE_FILE) : undefined
@@ -90,7 +90,8 @@ function resolveApi(
   return {
     ...others,
     names: names ?? null,
-    ...(!explainProbes && { hidesReasons: true }),
+    ...(!(explainProbes ?? tls !== true) && { hidesReasons: true }),
+    ...(explainProbes === true && { explainsProbes: true }),
     files,
     ...(made !== undefined && { makesCertificate: true }),
   } as const

@@ -144,7 +144,7 @@ export class Sources {
     }
     const http = new AuthorityHttp(authorityUrl, {
       token: token.text,
-      ...arbiterTrust(authorityUrl, credentials),
+      ...arbiterTrust(authorityUrl, credentials, token.operator.cluster),
       ...(answerMs && { answerMs }),
     })
     try {

@@ -74,14 +74,16 @@ public final class BatonClient implements AutoCloseable {
     check(trust.hasChanges(given.notices), "notices: a change of the members has no valid proof. Give all that members() has returned for this network");
     boolean hasTls = given.tls != null || given.context != null && given.context.clusters.get(0).urls().stream().anyMatch(url -> url.startsWith("https:"));
     // Each cluster has connections of its own, so that its token reaches none but its own nodes.
-    var clients = new HashMap<Context.Cluster, HttpClient>();
+    var clients = new HashMap<List<?>, HttpClient>();
     List<Node> all = given.nodes.stream().map(text -> urlOf(text, hasTls)).distinct().map(url -> {
       Context.Cluster cluster = given.context == null ? null : given.context.clusterAt(url);
       boolean isPlain = Http.isPlainToOtherHost(url, given.proxy);
       check(given.token == null || !isPlain, "token: no token is sent to " + url + ", because others on the way could read it. Use https://");
-      HttpClient http = clients.computeIfAbsent(cluster,
-          its -> Http.client(given.tls != null || its == null ? given.tls : NodeTrust.of(given.context, its), given.proxy));
-      Supplier<String> token = given.token != null ? given.token : () -> cluster == null || isPlain ? null : cluster.token();
+      // An address that the context does not list gets its token only if it proves to be a node.
+      boolean needsProof = cluster != null && given.token == null && !cluster.urls().contains(url);
+      HttpClient http = clients.computeIfAbsent(java.util.Arrays.asList(cluster, needsProof),
+          its -> Http.client(given.tls != null || cluster == null ? given.tls : NodeTrust.of(given.context, cluster, needsProof), given.proxy));
+      Supplier<String> token = given.token != null ? given.token : () -> cluster == null || isPlain || needsProof && given.tls != null ? null : cluster.token();
       return new Node(url, http, token, genesis.suspectAfterMs);
     }).toList();
     nodes = new Nodes(all, genesis, given.attemptMs, given.retryForMs);

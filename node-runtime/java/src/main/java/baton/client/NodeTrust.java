@@ -27,8 +27,10 @@ final class NodeTrust extends X509ExtendedTrustManager {
   private final Genesis genesis;
   private final Context.Cluster cluster;
   private final X509ExtendedTrustManager usual;
+  private final boolean needsProof;
 
-  private NodeTrust(Context context, Context.Cluster cluster) throws GeneralSecurityException, IOException {
+  private NodeTrust(Context context, Context.Cluster cluster, boolean needsProof) throws GeneralSecurityException, IOException {
+    this.needsProof = needsProof;
     this.genesis = context.genesis();
     this.cluster = cluster;
     KeyStore authorities = null;
@@ -44,10 +46,10 @@ final class NodeTrust extends X509ExtendedTrustManager {
     usual = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
   }
 
-  static SSLContext of(Context context, Context.Cluster cluster) {
+  static SSLContext of(Context context, Context.Cluster cluster, boolean needsProof) {
     try {
       SSLContext tls = SSLContext.getInstance("TLS");
-      tls.init(null, new TrustManager[] {new NodeTrust(context, cluster)}, null);
+      tls.init(null, new TrustManager[] {new NodeTrust(context, cluster, needsProof)}, null);
       return tls;
     } catch (GeneralSecurityException | IOException error) {
       throw new BatonException("CONFIG_INVALID", "TLS cannot use the context: " + error.getMessage(), error);
@@ -70,19 +72,25 @@ final class NodeTrust extends X509ExtendedTrustManager {
     }
   }
 
+  private boolean needsAuthority(X509Certificate shown) throws CertificateException {
+    if (isNode(shown)) return false;
+    if (needsProof) throw new CertificateException("the server is no node of " + cluster.name() + ", and the context does not list its address");
+    return true;
+  }
+
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-    if (!isNode(chain[0])) usual.checkServerTrusted(chain, type, engine);
+    if (needsAuthority(chain[0])) usual.checkServerTrusted(chain, type, engine);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-    if (!isNode(chain[0])) usual.checkServerTrusted(chain, type, socket);
+    if (needsAuthority(chain[0])) usual.checkServerTrusted(chain, type, socket);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    if (!isNode(chain[0])) usual.checkServerTrusted(chain, type);
+    if (needsAuthority(chain[0])) usual.checkServerTrusted(chain, type);
   }
 
   @Override
