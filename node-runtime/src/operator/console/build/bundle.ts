@@ -67,16 +67,16 @@ const smallZod: Plugin = {
   },
 }
 
-/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. */
+/** esbuild drops unused members of a namespace, but not of an object. So each limit that the page uses becomes a number. A class that keeps its shape could not be dropped either. */
 const usedMembers: Plugin = {
   name: 'used-members',
   setup({ onLoad }) {
     const limits: Readonly<Record<string, unknown>> = LIMITS
     onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
       loader: path.endsWith('x') ? 'tsx' : 'ts',
-      contents: readFileSync(path, 'utf8').replace(/\bLIMITS\.(\w+)/g, (all, name) =>
-        typeof limits[name] === 'number' ? String(limits[name]) : all,
-      ),
+      contents: readFileSync(path, 'utf8')
+        .replace(/static \{\s+keepShape\(.*\)\s+\}/g, '')
+        .replace(/\bLIMITS\.(\w+)/g, (all, name) => (typeof limits[name] === 'number' ? String(limits[name]) : all)),
     }))
   },
 }
