@@ -152,7 +152,12 @@ describe('a member with its own control plane, under an assigned user', () => {
     client = new BatonClient({ urls, genesis, clusters: clusters.map((cluster) => ({ ...cluster, urls })) })
     const pair = await generateKeyPair()
     const owner = await loadKey(join(folder, 'trade/owners/c1.key.pem'))
-    await client.execute(owner, { kind: 'admit', member: genesis.clusters[0]!.cluster, key: pair.publicKey, agent: false })
+    await client.execute(owner, {
+      kind: 'admit',
+      member: genesis.clusters[0]!.cluster,
+      key: pair.publicKey,
+      agent: false,
+    })
     let count = 0
     load = setInterval(async () => {
       const [key, began] = [`c1/write-${count++}`, performance.now()]
