@@ -52,7 +52,9 @@ test('[LE52] an earlier library gets no proof of a split bucket, and still prove
     expect(await ask(library, (client) => client.query(LONELY))).toMatchObject({ value: { value: 'lonely' } })
   }
   for (const library of [second, third]) {
-    await expect(ask(library, (client) => client.provenQuery(CROWDED))).rejects.toMatchObject(unproven)
+    await expect(ask(library, (client) => client.provenQuery(CROWDED, { retryForMs: 0 }))).rejects.toMatchObject(
+      unproven,
+    )
     // 0.2.0 waits for the block after the answer.
     let isAnswered = false
     const proven = ask(library, (client) => client.provenQuery(LONELY)).finally(() => {
@@ -61,7 +63,9 @@ test('[LE52] an earlier library gets no proof of a split bucket, and still prove
     await vi.waitUntil(() => node.decide().then(() => isAnswered), { timeout: 30_000, interval: 100 })
     expect(await proven).toMatchObject({ value: { value: 'lonely' } })
   }
-  await expect(ask(third, (client) => client.provenHistory(CROWD[0]!))).rejects.toMatchObject(unproven)
+  await expect(ask(third, (client) => client.provenHistory(CROWD[0]!, { retryForMs: 0 }))).rejects.toMatchObject(
+    unproven,
+  )
 })
 
 test('[LE52] another HTTP client gets the value, and a proof only in a version that it has named', async () => {

@@ -62,7 +62,12 @@ async function storedNode(isKilled = false) {
     const { entries } = reader.load()
     const chain = loadChain(hash, origin, reader)
     const service = chainService(reader, storedBlocksOf(reader, chain.members), () => chain.members, null)
-    const admit = checkedAdmission({ hash, reader, application, state: () => ({ chain }) as never })
+    const admit = checkedAdmission({
+      hash,
+      reader,
+      application,
+      state: () => ({ chain, results: { damage: null } }) as never,
+    })
     asked('log', () => entries.slice(0, 2))
     for (const path of paths) asked(path, () => finish(answerYielding(chain, path, { hash, reader, application })))
     for (const height of [1, 2, 3]) asked(`block ${height}`, () => finish(service.block(height as Height)))

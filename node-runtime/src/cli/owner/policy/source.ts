@@ -137,12 +137,13 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis, refusesS
   async function ask<T>(schema: z.ZodType<T>, request: EndpointRequest): Promise<T> {
     const [node, ...others] = asked as [Endpoint, ...Endpoint[]]
     try {
-      const said: SaidOfItself = { stale: null, genesis: null }
-      const answer = schema.safeParse(await node.request({ ...request, onSaid: (told) => Object.assign(said, told) }))
-      if (said.stale !== null && request.method === 'GET') {
-        if (refusesStale && !STALE_READS.allowStale) throw staleError(node.url, said.stale)
-        STALE_READS.onStale({ url: node.url, stale: said.stale })
+      let refusal: BatonError | undefined
+      const onSaid = ({ stale }: SaidOfItself) => {
+        if (stale !== null && refusesStale && !STALE_READS.allowStale) refusal = staleError(node.url, stale)
+        else if (stale !== null) STALE_READS.onStale({ url: node.url, stale })
       }
+      const answer = schema.safeParse(await node.request({ ...request, onSaid }))
+      if (refusal !== undefined) throw refusal
       if (answer.success) return answer.data
       throw new BatonError('UNREACHABLE', `the answer of ${node.url} is not that of a node`)
     } catch (error) {
