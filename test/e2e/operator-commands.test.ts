@@ -126,7 +126,7 @@ test('[ID1, LE13, ID13] a rotation fails, and a node pages, until the ledger has
   rotate.push(...online(), '--out', join(folder, 'changes.jws'))
   const half = await runBaton(rotate)
   expect(half.status).not.toBe(0)
-  expect(half.stderr).toMatch(/but the ledger does not.*keep the old key/s)
+  expect(half.stderr).toMatch(/but the ledger may not.*keep the old key/s)
 
   const started = Promise.withResolvers<(name: NodeJS.Signals) => void>()
   const ended = runBaton(['run'], { cwd, onStart: started.resolve })

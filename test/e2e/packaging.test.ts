@@ -246,7 +246,7 @@ const pair = await generateKeyPair()
 const transaction = await signPut({ network: genesis.network, pair }, { key: 'a', value: 'b' })
 const status = await client.status()
 const masters = await client.masters()
-const answer = (await client.query('a question')).value
+const answer = (await client.query('a question', { allowStale: true })).value
 const nobody = new BatonClient({ urls: ['127.0.0.1:1'], attemptMs: 500, retryForMs: 0 })
 const failed: unknown = await nobody.submitBatch([transaction.bytes]).catch((error: unknown) => error)
 const code = failed instanceof BatonError ? failed.code : (failed as readonly BatchResult[])

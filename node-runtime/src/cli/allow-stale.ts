@@ -8,7 +8,7 @@ const READERS = [
   'account',
   'did',
   'reader',
-  'member',
+  'member list',
   'rules',
   'policy show',
   'application',

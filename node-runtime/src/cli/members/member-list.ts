@@ -16,7 +16,7 @@ import { askMembers, withNodes } from './nodes.ts'
 export async function memberList(options: Options['list']): Promise<void> {
   const genesis = options.genesis === undefined ? null : loadGenesis(options.genesis)
   const answer = await withNodes(
-    options,
+    { ...options, refusesStale: true },
     genesis,
     async (client): Promise<MembersAnswer & { continuations?: readonly Continuation[] }> => {
       if (genesis === null) return client.members()

@@ -27,12 +27,14 @@ const PAUSE_MS = 200
 
 /** @throws BatonError GENESIS_INVALID for a node of another network; PROTOCOL_VERSION for an old one; UNREACHABLE */
 export async function withNodes<Done>(
-  { url }: Pick<NodeOptions, 'url'>,
+  { url, refusesStale }: Pick<NodeOptions, 'url'> & { readonly refusesStale?: true },
   genesis: Genesis | null,
   work: (client: BatonClient) => Promise<Done>,
 ): Promise<Done> {
   const known = genesis === null ? {} : { genesis }
-  return withNetwork({ url, ...known, retryForMs: RETRY_MS }, async (client) => {
+  // A change can be prepared while the chain stands: the ledger checks it again.
+  const reading = refusesStale ? {} : { allowStale: true }
+  return withNetwork({ url, ...known, ...reading, retryForMs: RETRY_MS }, async (client) => {
     const status = await client.status()
     if (status.members === undefined) {
       throw new BatonError(
