@@ -170,8 +170,8 @@ export function* executingBlock(
 }
 
 /**
- * HI3: no result rests on a damaged entry. Those that the block changes are checked with their change. A transaction also asks for many entries that do
- * not exist, and that it leaves so: those are left to the scan.
+ * HI3: checks the entries that a block has read and not changed; `changeLeaves` checks the others. It does not check that an entry which the block has
+ * found absent, and leaves so, is really absent.
  */
 function* checkReads(
   hash: HashFunction,

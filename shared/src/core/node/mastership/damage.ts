@@ -1,6 +1,6 @@
 /**
- * HI3: a node whose stored state is damaged repairs itself as after a wrong result. A master hands over first. Until another node leads, it goes on, and
- * only what needs the damaged entry fails.
+ * HI3: a node whose stored state is damaged repairs itself as after a wrong result. A master hands over first. Until another node leads, it refuses
+ * what needs the damaged entry. If a decided block needs that entry, it executes no further block.
  */
 
 import type { Height, NodeId } from '../../../base/ids.ts'
