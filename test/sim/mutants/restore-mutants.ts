@@ -23,14 +23,8 @@ function defect(name: string, what: string, restoring: Partial<RunSpec>, ...chan
   return { name, what, restoring, patches }
 }
 
-function move(
-  after: Move['after'],
-  to: Move['to'],
-  mishap: Move['mishap'],
-  nodes = 3,
-  hasOldNode = false,
-): Partial<RunSpec> {
-  return { clusters: 1, nodes, plot: { moves: [{ after, to, mishap }], hasOldNode } }
+function move(after: Move['after'], to: Move['to'], mishap: Move['mishap'], nodes = 3): Partial<RunSpec> {
+  return { clusters: 1, nodes, plot: { moves: [{ after, to, mishap }] } }
 }
 
 const by = (invariant: InvariantName, mutant: Mutant): Mutant => ({ ...mutant, by: invariant })
@@ -39,19 +33,18 @@ const off = (file: string, condition: string): Change => [file, condition, 'fals
 export const RESTORE_MUTANTS: readonly Mutant[] = [
   defect(
     'ended-recovery-restarts',
-    'a restore knows of a recovery only from the grant, as in 0.5.0',
+    'a restore knows of a recovery only from the grant',
     { ...move('recovery', 'empty', 'none'), clusters: 2 },
     off(ADOPT, 'recovered && sameToken(recovered, grant)'),
     off(ADOPT, 'view && sameToken(view, grant)'),
   ),
   by(
     'one block per height',
-    defect(
-      'backup-not-frozen',
-      'a backup of the control plane decides, as in 0.5.0',
-      move('removal', 'backup', 'powerCut', 2),
-      [JUDGE, "frozen: 'it is a backup'", 'frozen: null'],
-    ),
+    defect('backup-not-frozen', 'a backup of the control plane decides', move('removal', 'backup', 'powerCut', 2), [
+      JUDGE,
+      "frozen: 'it is a backup'",
+      'frozen: null',
+    ]),
   ),
   defect(
     'later-view-ignored',
@@ -122,12 +115,6 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     off('mastership/registry/machine.ts', 'input.hasGrant'),
   ),
   defect(
-    'old-founder-claims-unheard',
-    'an empty registry grants epoch 2 to a founder of 0.5.0 whose statements were lost',
-    sceneSpec('unheardFounder'),
-    ['mastership/registry/grants/claim.ts', '!isFounding', 'true'],
-  ),
-  defect(
     'revoked-node-awaited',
     'a restore waits for a revoked node outside the sync set',
     move('nothing', 'empty', 'lostNode'),
@@ -153,13 +140,6 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'a liar gets an offer for each freeze',
     move('nothing', 'empty', 'liar'),
     off(OFFER, 'now - at < pauseMs'),
-  ),
-  defect(
-    'old-node-counts',
-    'a registry restores itself without the promise of a node of 0.5.0',
-    move('nothing', 'empty', 'flapping', 3, true),
-    off(OFFER, 'unable.length > 0'),
-    [RESTORE, 'restore?.only !== undefined', 'true'],
   ),
   defect(
     'emptied-standby-skipped',
@@ -327,7 +307,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     sceneSpec('damagedMaster'),
     off('node/mastership/damage.ts', 'election.view?.syncSet.some(canLead)'),
   ),
-  defect('acks-not-timed', 'only pings judge a standby, as in 0.5.0', sceneSpec('lossyStandby'), [
+  defect('acks-not-timed', 'only pings judge a standby', sceneSpec('lossyStandby'), [
     'node/peers/speed.ts',
     'ackTimeOf(state, node, now)',
     'null',

@@ -18,7 +18,6 @@ export function restoreAndJudge(stage: Stage, seed: number, plot: Plot, broke: (
   try {
     play.demand('the cluster starts', () => play.isWhole())
     for (const host of play.hosts) host.address = play.deciding
-    if (plot.hasOldNode) play.random.pick(play.hosts).memory = 'none'
     play.run(300)
     if (plot.scene !== undefined) SCENES[plot.scene].play(play)
     for (const move of plot.moves) if (play.hosts.length === stage.world.nodesOf(CLUSTER).length) makeMove(play, move)
@@ -44,15 +43,10 @@ function makeMove(play: Play, move: Move): void {
   const last = MISHAPS[move.mishap](play, to, from) ?? to
   play.point(last)
   play.start()
-  const hasOldNode = play.hosts.some(({ memory }) => memory === 'none')
-  // A node of 0.5.0 shows no bars, so only the disk of another node can have them.
-  const canShowBars = play.hosts.some(({ memory, wiped }) => memory !== 'none' && !wiped)
-  const mayLoseBars = hasOldNode && !canShowBars
   const isRestored = () => play.deciding === last && !isFrozen(last.state.registry)
   play.run(500)
-  if ((play.needsOperator || hasOldNode) && !play.run(1_000, isRestored)) {
+  if (play.needsOperator && !play.run(1_000, isRestored)) {
     stage.told('acceptIncomplete', `of ${play.hosts.map(({ node }) => node)}`)
-    play.needsOperator = true
     play.stopAllBut(last)
     last.operate({ act: 'accept-incomplete-restore' })
   }
@@ -63,7 +57,7 @@ function makeMove(play: Play, move: Move): void {
     known.bars.every((node) => bars.includes(node)) &&
     (known.pause === null || pause !== null) &&
     (master !== known.master || orders.length >= known.orders.length)
-  if (!mayLoseBars) play.demand('RG13 bars, orders and a pause stay', () => keeps, 0)
+  play.demand('RG13 bars, orders and a pause stay', () => keeps, 0)
   const isWhole = () => {
     endRecovery(play)
     if (play.registry.pause !== null) last.operate({ act: 'resume' })
@@ -94,10 +88,7 @@ function targetOf(play: Play, { to }: Move, copy: Created): EdgeAuthority {
   if (to === 'empty') return deciding.another(null)
   if (to === 'earlier') return [...deciding.living].find((one) => one !== deciding) ?? deciding.another(null)
   const isNoticed =
-    master.alive &&
-    master.memory === 'true' &&
-    copy.version < registry.version &&
-    master.state.election.view?.version === registry.version
+    master.alive && copy.version < registry.version && master.state.election.view?.version === registry.version
   if (to === 'backup' || !isNoticed)
     return deciding.another({
       ...copy,

@@ -117,7 +117,7 @@ export const MISHAPS = {
     play.point(rival)
     play.awaitPromise()
     for (const host of play.hosts) {
-      if (id !== undefined && host.memory !== 'none' && play.random.chance(0.5))
+      if (id !== undefined && play.random.chance(0.5))
         host.after(play.random.between(0, 30), () => host.feed({ kind: 'wantShown', offer: signOffer(offer) }))
     }
     play.run(100)
@@ -176,13 +176,13 @@ export const MISHAPS = {
     for (const host of play.stage.hosts) world.membership.setRevoked(host, [lost.node])
   },
   liar(play, to) {
-    const liar = play.random.pick(play.hosts.filter(({ memory }) => memory === 'true'))
+    const liar = play.random.pick(play.hosts)
     const generation = Math.max(generationOf(to), play.registry.generation)
-    liar.memory = 'invented'
+    liar.inventsView = true
     play.start()
     play.point(to)
     play.run(2_900)
-    liar.memory = 'true'
+    liar.inventsView = false
     play.demand('RG13 offers back off', () => generationOf(to) <= generation + 2, 0)
   },
 } satisfies Record<string, Mishap>

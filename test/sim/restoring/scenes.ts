@@ -4,7 +4,7 @@ import type { Ms, UnixMs, Version } from '@baton/shared/base/ids'
 import { bucketOf, hashKey } from '@baton/shared/core/chain/state/state-tree'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
-import type { Created, FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import type { Created } from '@baton/shared/core/mastership/registry/types'
 import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
 import type { Host } from '../../support/world/host.ts'
@@ -235,34 +235,6 @@ export const SCENES = {
       play.demand('RC3 a log that may be short ends no recovery', () => !hasEnded, 0)
       to.operate({ act: 'end-recovery' })
       play.demandVote('the master goes on')
-    },
-  },
-  unheardFounder: {
-    title:
-      '[RG1, RG8] an empty registry grants no epoch twice when the claim of an old founder overtakes its statements',
-    network: [1, 2],
-    play(play) {
-      const { master, standby, world, deciding } = play
-      play.kill([master])
-      play.demandVote('a failover works')
-      play.kill([standby])
-      const to = deciding.another(null)
-      const hear = to.input.bind(to)
-      let claims = 0
-      to.input = (input) => {
-        if (input.kind === 'claim') claims += 1
-        if (input.kind !== 'shown' && input.kind !== 'report') hear(input)
-      }
-      master.memory = 'none'
-      play.stopAllBut(to)
-      play.point(to)
-      play.start([master])
-      play.demand('the founder claims', () => claims > 0)
-      play.run(1_000)
-      play.demand('RG1 epoch 2 is not granted again', () => (to.state.registry as FoundedRegistry).epoch === 1, 0)
-      to.input = hear
-      world.reconnect(master.node)
-      play.demand('RG8 the registry freezes', () => isFrozen(to.state.registry))
     },
   },
   wayBack: {

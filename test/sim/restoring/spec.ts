@@ -16,7 +16,6 @@ export interface Move {
 
 export interface Plot {
   readonly moves: readonly Move[]
-  readonly hasOldNode?: boolean
   readonly scene?: keyof typeof SCENES
 }
 
@@ -48,11 +47,10 @@ export function drawRestoringSpec(seed: number): RunSpec {
     return { after: nameIn(HISTORIES), to, mishap: nameIn(MISHAPS) }
   })
   const clusters = random.chance(0.85) ? 1 : random.pick([2, 2, 4])
-  const plot = { moves, hasOldNode: random.chance(0.1) }
   const nodes = clusters === 4 ? 2 : random.pick([2, 3, 3])
   return {
     seed,
-    plot,
+    plot: { moves },
     clusters,
     nodes,
     syncReplicas: random.pick([1, 1, 1, 2]),

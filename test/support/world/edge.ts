@@ -133,12 +133,10 @@ export class Edge {
   }
 
   /** RG8: what the node shows, as its authority reads it. */
-  show(host: Host, { credential, reshape, memory: kept }: ReturnType<typeof shownBy>): void {
+  show(host: Host, { credential, reshape, memory }: ReturnType<typeof shownBy>): void {
     const { session, node } = host
     if (session === null) return
-    const memory = host.memory === 'none' ? undefined : kept
-    const lie = host.memory === 'invented' &&
-      memory?.view && { view: { ...memory.view, generation: 1e6 as Generation } }
+    const lie = host.inventsView && memory?.view && { view: { ...memory.view, generation: 1e6 as Generation } }
     const highest = memory?.hearsay ?? credential
     const grant = highest && (openCredential(highest)?.grant ?? null)
     const named = new Set([...(memory?.view?.members ?? []), ...(grant ? [grant] : [])].map((one) => one.node))
@@ -387,11 +385,7 @@ export class Edge {
         return
       }
       case 'wantShown':
-        if (host.memory === 'none') return
-        host.feed({
-          kind: 'wantShown',
-          offer: send.offer && signOffer(send.offer),
-        })
+        host.feed({ kind: 'wantShown', offer: send.offer && signOffer(send.offer) })
         return
       case 'wantReport':
         host.feed({ kind: 'wantReport' })

@@ -63,7 +63,7 @@ export class Handshakes {
     if (session === null || challengeOf(session) !== challenge) return
     const { toAuthority, toHost, hearsFrom, reaches, authorityOf, welcomed } = this.#ports
     const authority = authorityOf(session)
-    const hasGrant = host.memory !== 'none' && shownBy(host.state).credential !== null
+    const hasGrant = shownBy(host.state).credential !== null
     let greeted = false
     this.#say(host, session, 'hello', toAuthority, () => {
       // An answer is accepted once (ID5).

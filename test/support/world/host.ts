@@ -63,8 +63,8 @@ export class Host {
   session: string | null = null
   /** RG13: where the address of the control plane leads for this host. Null: to the deciding authority. */
   address: WorldAuthority | null = null
-  /** RG13: a node of 0.5.0 shows no memory, and gets no offer. A liar shows a view of a far generation. */
-  memory: 'true' | 'none' | 'invented' = 'true'
+  /** RG13: the node lies, and shows a view of a far generation. */
+  inventsView = false
   readonly clock: Clock
   /** The node belongs to a lying cluster, so that its disk and messages prove nothing about the core. */
   traitor = false

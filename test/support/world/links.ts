@@ -67,8 +67,6 @@ export interface LinksPorts {
   readonly draw: () => number
   /** Whether both ends take a link with each other. */
   readonly admits: (a: Host, b: Host) => boolean
-  /** FL7. */
-  readonly takesNames: (a: Host, b: Host) => boolean
   readonly opened: (host: Host, peer: Host) => void
   readonly closed: (host: Host, peer: Host) => void
   readonly arrived: (host: Host, from: NodeId, message: PeerMessage) => void
@@ -265,7 +263,7 @@ export class Links {
     const link = this.linkOf(from, to)
     const width = link?.flows[link.ends.indexOf(from)]?.width ?? null
     const peer = link?.ends[1 - link.ends.indexOf(from)]
-    return width !== null && this.#ports.takesNames(from, peer!) ? { ...width, site: peer!.site } : width
+    return width && { ...width, site: peer!.site }
   }
 
   /** Carries something that is not a peer message, under the same faults but without the codec. */

@@ -60,8 +60,6 @@ export interface WorldOptions extends Plan {
   readonly jitterMs?: number
   /** Links between sites share this wire, and have flow control (FL1). Default: every message arrives at once. */
   readonly wire?: WireOptions
-  /** FL7, FL8: the links of these nodes are like those of 0.5.0, with whole blocks only. */
-  readonly withoutNames?: readonly string[]
   /** Messages on peer links go through the real codec. Default: true. */
   readonly codec?: boolean
   /** The clusters sign for foreign engines. */

@@ -101,7 +101,6 @@ export class World {
     this.wire = options.wire === undefined ? null : new SiteWire(options.wire)
     const namedBlocks = new Map<Host, NamedBlocks>()
     const named = (host: Host) => namedBlocks.get(host)!
-    const takesNames = (...ends: readonly Host[]) => !ends.some(({ node }) => options.withoutNames?.includes(node))
     const endLink = (host: Host, peer: NodeId) => {
       this.#links.close(host, this.host(peer))
       this.after(LINKS_AFTER_MS, () => this.#links.open(host, this.host(peer)))
@@ -113,9 +112,8 @@ export class World {
       latencyMs: () => latencyMs(0.3),
       draw: () => network.next(),
       admits: (a, b) => this.membership.admits(a, b),
-      takesNames,
       opened: (host, peer) => {
-        if (takesNames(host, peer)) named(host).linkOpened(peer.node, peer.site)
+        named(host).linkOpened(peer.node, peer.site)
         this.#opened(host, peer)
       },
       closed: (host, peer) => {

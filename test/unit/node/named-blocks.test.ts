@@ -6,6 +6,7 @@ import { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import type { Body } from '@baton/shared/formats/named-blocks'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { withBounds } from '../../sim/run/settings.ts'
 import { describeWorld, unsettled, violations } from '../../support/world/checks.ts'
 import { Links } from '../../support/world/links.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
@@ -88,19 +89,8 @@ describe('a large block', () => {
   })
 
   test('[FL7] is not slower on a wide link than a whole copy for each node', () => {
-    const everyNode = [...twoSites().hosts.keys()]
-    expect(writeBlocks(twoSites(), 8)).toBeLessThanOrEqual(writeBlocks(twoSites({ withoutNames: everyNode }), 8))
-  })
-
-  test('[FL7 PV2] reaches older nodes whole, and nobody asks them for one', () => {
-    const older = ['c1-n2', 'c3-n1']
-    const world = twoSites({ withoutNames: older })
-    const [since, sends] = [world.now, recordSends()]
-    writeBlocks(world, 4)
-    const withOlder = sends().filter(({ from, to }) => older.includes(from.node) || older.includes(to))
-    expect(withOlder.filter(({ message }) => ['named', 'wantBody', 'body'].includes(message.t))).toEqual([])
-    expect(new Set([...world.hosts.keys()].map((node) => tipOf(world, node))).size).toBe(1)
-    expectUndisturbed(world, since)
+    const whole = withBounds({ ...LIMITS, unnamedBlockBytes: Infinity }, () => writeBlocks(twoSites(), 8))
+    expect(writeBlocks(twoSites(), 8)).toBeLessThanOrEqual(whole)
   })
 
   test.each(Object.keys(LIES))('[FL7] comes from its sender in time, and then at once, if a neighbour %s', (lie) => {
