@@ -227,9 +227,7 @@ function fullParts(): readonly Part[] {
       files: [
         ...files('e2e/{bundles,reading}'),
         ...long(
-          'activation',
-          'version-3',
-          'version-4',
+          'activation*',
           'applications',
           'way-out',
           'released-scripts',
