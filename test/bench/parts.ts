@@ -23,7 +23,6 @@ import { lossRows, measureLosses } from './losses.ts'
 import type { Machine } from './machine.ts'
 import { measureMemberChanges } from './member-changes.ts'
 import { measureNarrowLinks } from './narrow-link.ts'
-import { measureNewTree } from './new-tree.ts'
 import { measureOutage, type OutageKind } from './outage.ts'
 import { measureBesideCometbft, measureBesideEtcd, measureBesideManyCometbft } from './peers.ts'
 import { measurePressure } from './pressure.ts'
@@ -168,7 +167,6 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
       await measureLargeState(largeRecords, load.seconds),
     ] as const
   }, rows.largeStateRows),
-  'new-tree': part(({ chain, rate }) => measureNewTree(chain.records, rate.network.clusters ?? 4), rows.newTreeRows),
   'beside-cometbft': part(({ runs }) => measureBesideCometbft(runs), rows.besideCometbftRows),
   'beside-cometbft-16': part(({ runs }) => measureBesideManyCometbft(runs), rows.besideManyCometbftRows),
   'beside-etcd': part(({ runs }) => measureBesideEtcd(runs), rows.besideEtcdRows),

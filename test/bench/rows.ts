@@ -16,7 +16,6 @@ import type { Machine } from './machine.ts'
 import type { MemberChangeFigures } from './member-changes.ts'
 import { ALERT_MS_MAX, isSilent, STRETCH_BLOCKS } from './missed-stretches.ts'
 import type { NarrowLinkFigures } from './narrow-link.ts'
-import type { NewTreeFigures } from './new-tree.ts'
 import type { OutageFigures } from './outage.ts'
 import { type BesideCometbft, type BesideEtcd, type BesideManyCometbft, MANY_MEMBERS, OVERLOAD } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
@@ -391,20 +390,6 @@ export function largeStateRows([small, large]: readonly [LargeStateFigures, Larg
     both('a node starts after kill -9', ({ startSeconds }) => `${startSeconds} s`),
     both('a fresh node can be elected after, and has at most', ({ join }) => `${join.seconds} s, ${join.peakMB} MB`),
     both('`baton verify`', ({ verify }) => cost(verify)),
-  ]
-}
-
-export function newTreeRows({ records, members, estimate, seconds, latencyMs, splitPercent }: NewTreeFigures): Row[] {
-  const latency = (when: keyof typeof latencyMs) => {
-    const { median, p99, max } = latencyMs[when]
-    return plain(`… a write ${when}: median, p99, longest`, `${median}, ${p99}, ${max} ms`)
-  }
-  return [
-    amount(`${members} members of 0.3.0 with ${records} records get the new tree in`, seconds, 's'),
-    latency('before'),
-    latency('meanwhile'),
-    plain('… entries by the dry run of the vote', String(estimate)),
-    plain('… records in split buckets', `${splitPercent} %`),
   ]
 }
 

@@ -19,7 +19,6 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
 import { NODE_BUNDLES } from '../../node-runtime/scripts/program-bundles.ts'
-import printed from '../released/printed-links.json' with { type: 'json' }
 import { ENV, installPackage, run } from '../support/e2e/installed-package.ts'
 import { expectConsole } from '../support/e2e/served-console.ts'
 import { sheetData, workbookOf } from '../support/tables/workbook.ts'
@@ -103,7 +102,6 @@ describe('the package', () => {
     expect(targets).toEqual(
       expect.arrayContaining(['CHANGELOG.md', 'docs/operate/console.png', 'samples/reference.toml']),
     )
-    expect(printed.filter((link) => !existsSync(join(installed, 'docs', link.split('#')[0]!)))).toEqual([])
     expect(targets.filter((target) => target.startsWith('../') || !existsSync(join(installed, target)))).toEqual([])
   })
 

@@ -303,32 +303,20 @@ function newHost(scene: Scene): readonly Stage[] {
 /** From the release of the script to the program under test, and to the newest ledger rules. */
 function upgrade(scene: Scene): readonly Stage[] {
   const { world, hosts, clients } = scene
-  const release = hosts[0]!.release
-  if (release === null) return []
+  if (!hosts[0]!.runsRelease) return []
   const install = (host: Host) => {
-    host.release = null
+    host.runsRelease = false
   }
   const controlPlane = async () => {
     world.controlPlane.program = world.product.baton
     await world.controlPlane.restart()
   }
-  const byHand = (host: Host) => async () => {
-    install(host)
-    await host.restart()
-    await confirm('all nodes are healthy', async () =>
-      (await Promise.all(hosts.map(({ api }) => get(`http://${api}/health`)))).every((one) => one?.status === 200),
-    )
-  }
-  // `baton roll` works from 0.3.0 on.
-  const nodes =
-    release.rules < 3
-      ? hosts.toReversed().map(byHand)
-      : world.founders.map((cluster) => roll({ ...scene, cluster }, ['--to', VERSION], install))
+  const nodes = world.founders.map((cluster) => roll({ ...scene, cluster }, ['--to', VERSION], install))
   const vote = (version: number) => async () => {
     const isInForce = async () => (await world.statuses()).some(({ rules }) => (rules?.version ?? 0) >= version)
     await voteAt(world, (at) => ['rules', 'vote', String(version), '--at', at], isInForce)
   }
-  const votes = [2, 3, 4].filter((version) => version > release.rules).map(vote)
+  const votes = [2, 3, 4].filter((version) => version > (world.layout.rules ?? 4)).map(vote)
   return [controlPlane, ...nodes, ...votes, () => clients!.openAccounts()]
 }
 

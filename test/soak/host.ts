@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeStatus } from '../../node-runtime/src/api/node-service.ts'
-import type { Release } from '../support/released/releases.ts'
 import { get, type RunOptions, system } from './process.ts'
 import type { Product } from './product.ts'
 import { Service } from './service.ts'
@@ -35,7 +34,7 @@ export class Host extends Service {
   readonly folder: string
   readonly port: number
   /** Null: the program under test. */
-  release: Release | null = null
+  runsRelease = false
   /** The folder of its newest backup. */
   backup: string | null = null
   /** The folder of `baton backup --keep`, on a share. */
@@ -91,7 +90,7 @@ export class Host extends Service {
 
   protected begin(): readonly string[] {
     this.readTypo = [...this.typos][0] ?? null
-    const program = this.release === null ? this.#product.baton : this.#product.nodeOf(this.release)
+    const program = this.runsRelease ? this.#product.releasedNode : this.#product.baton
     return [...program, 'run', '--config', this.path('baton.toml')]
   }
 

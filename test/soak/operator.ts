@@ -208,7 +208,7 @@ export class Operator {
   async #lacks(host: Host): Promise<readonly string[]> {
     const needed = this.#world.layout.durability === 'required' ? 2 : 1
     const isMaster = (await host.status())?.role === 'master' && this.#world.hostsOf(host.cluster).length > needed
-    const paths = ['/health', ...(isMaster && host.release === null ? ['/can-stop'] : [])]
+    const paths = ['/health', ...(isMaster ? ['/can-stop'] : [])]
     const answers = await Promise.all(paths.map((path) => get(`http://${host.api}${path}`)))
     return answers.flatMap((answer, at) =>
       answer?.status === 200 ? [] : `${paths[at]} of ${host.name} answers ${JSON.stringify(answer)}`,

@@ -1,7 +1,6 @@
-/** The programs of a run: the bundle that `npm pack` ships, and those of the releases. */
+/** The programs of a run: the bundle that `npm pack` ships, and those of the last release. */
 import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Release } from '../support/released/releases.ts'
 import { programIn, unpack, workerIn } from '../support/released/unpack.ts'
 import { ROOT } from '../tidy/source-files.ts'
 import { system } from './process.ts'
@@ -40,14 +39,14 @@ export class Product {
     return import(join(this.#folder, 'dist/client.js'))
   }
 
-  nodeOf(release: Release): readonly string[] {
-    return this.#command(programIn('released', release))
+  get releasedNode(): readonly string[] {
+    return this.#command(programIn('released'))
   }
 
-  /** A command that runs the Worker of that release. @param copy a new folder */
-  controlPlaneOf(release: Release, copy: string): readonly string[] {
+  /** A command that runs the Worker of the last release. @param copy a new folder */
+  releasedControlPlane(copy: string): readonly string[] {
     cpSync(join(this.#folder, 'dist'), join(copy, 'dist'), { recursive: true })
-    copyFileSync(workerIn(join(this.#folder, 'released'), release), join(copy, 'dist/authentication-node.js'))
+    copyFileSync(workerIn(join(this.#folder, 'released')), join(copy, 'dist/authentication-node.js'))
     for (const name of ['package.json', 'node_modules']) symlinkSync(join(this.#folder, name), join(copy, name))
     return [process.execPath, join(copy, 'dist/baton.js')]
   }

@@ -6,7 +6,7 @@ import { FAULTS } from './faults.ts'
 import type { Scene, Stage } from './kinds.ts'
 import { finishPayroll } from './ledger-operations.ts'
 import { Operator } from './operator.ts'
-import { say, system, within } from './process.ts'
+import { say, system } from './process.ts'
 import { Product } from './product.ts'
 import { lineText, parseScript, type Step } from './script.ts'
 import { OPERATIONS } from './steps.ts'
@@ -22,7 +22,6 @@ export interface RunResult {
 }
 
 const TRIES_MAX = 3
-const START_MS_MAX = 60_000
 const INSTALLED_NODES = '/var/lib/baton'
 
 // Outside its namespaces, the mounts of a run would outlast it.
@@ -109,10 +108,7 @@ async function playAll(): Promise<void> {
   await Promise.all(world.hosts.map((host) => host.start()))
   world.touch()
   if (validator === null) clients = await Clients.start(world)
-  // The oldest releases tell too little for a diagnosis.
-  if (script.layout.from === undefined) await operator.makeWell()
-  else if (!(await within(START_MS_MAX, () => clients!.isServed())))
-    throw new Error('the released network does not serve')
+  await operator.makeWell()
   for (const line of script.lines) {
     say(lineText(line))
     await play(line)

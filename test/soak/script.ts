@@ -2,7 +2,7 @@
  * A run of the tester as text. The first line describes the network. The steps of each further line overlap, and the operator makes the network well
  * before the next line.
  *
- *     network c1=3 c2=2 arbiter=c1 from=0.4.0
+ *     network c1=3 c2=2 arbiter=c1 from=0.6.0 rules=3
  *     roll c1 + down c2/master @3
  */
 
@@ -15,6 +15,8 @@ export interface Layout {
   readonly durability?: string
   /** The release with which the network begins. */
   readonly from?: string
+  /** The version of the ledger rules with which it begins, if not the newest. `upgrade` votes for the later ones. */
+  readonly rules?: number
   /** The only cluster signs for a CometBFT validator. */
   readonly isValidator: boolean
   /** Where the validator's key is, if not in a file. */
@@ -47,8 +49,8 @@ export function lineText(line: readonly Step[]): string {
 }
 
 export function scriptText({ layout, lines, follows }: Script): string {
-  const { sizes, arbiter, durability, from, key, vote, isValidator } = layout
-  const values = Object.entries({ ...sizes, arbiter, durability, from, key, vote }).filter(
+  const { sizes, arbiter, durability, from, rules, key, vote, isValidator } = layout
+  const values = Object.entries({ ...sizes, arbiter, durability, from, rules, key, vote }).filter(
     ([, value]) => value !== undefined,
   )
   const head = [isValidator ? 'validator' : 'network', ...values.map((pair) => pair.join('='))].join(' ')
@@ -62,7 +64,7 @@ export function parseScript(text: string): Script {
     .map((line) => line.replace(/#.*/, '').trim())
     .filter(Boolean)
   const [kind, ...words] = head.split(/\s+/)
-  const { arbiter, durability, from, key, vote, ...sizes } = Object.fromEntries(
+  const { arbiter, durability, from, rules, key, vote, ...sizes } = Object.fromEntries(
     words.map((word) => word.split('=')),
   ) as Record<string, string>
   const isSize = ([cluster, size]: [string, string]) => /^c\d$/.test(cluster) && /^[23]$/.test(size)
@@ -75,6 +77,7 @@ export function parseScript(text: string): Script {
       ...(arbiter && { arbiter }),
       ...(durability && { durability }),
       ...(from && { from }),
+      ...(rules && { rules: Number(rules) }),
       ...(key === 'hsm' && { key }),
       ...(vote === 'needed' && { vote }),
       isValidator: kind === 'validator',

@@ -1,5 +1,5 @@
 /** All steps by name, and how a seed draws a script from them. */
-import { RELEASES } from '../support/released/releases.ts'
+import { LAST_RELEASE, RELEASES } from '../support/released/releases.ts'
 import { Random } from '../support/world/random.ts'
 import { DISASTERS } from './disasters.ts'
 import { FAULTS } from './faults.ts'
@@ -53,7 +53,6 @@ export function drawScript(seed: number, count: number, isValidator: boolean): S
   const later = () => random.integer(AFTER_S_MAX + 1)
   drawn.add('')
   const lines = Array.from({ length: count }, (_, at): readonly Step[] => {
-    // Older programs lack parts of the diagnosis, so only a crash strikes during their upgrade.
     if (at === 0 && layout.from !== undefined) return [step('upgrade', 0), step('kill', later())]
     const first = operation((name) => name !== 'upgrade')
     const isPartner = (name: string) => name !== first && !OPERATIONS[name]!.isAlone
@@ -103,7 +102,7 @@ function drawLayout(random: Random): Layout {
     sizes,
     ...(sizes.c1 === 3 && random.chance(0.4) && { arbiter: 'c1' }),
     ...(isRequired && { durability: 'required' }),
-    ...(!isRequired && random.chance(0.3) && { from: random.pick(RELEASES).version }),
+    ...(!isRequired && random.chance(0.3) && { from: LAST_RELEASE.version, rules: random.pick(RELEASES).rules }),
     isValidator: false,
   }
 }

@@ -3,8 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Act } from '@baton/shared/formats/remedy'
 import type { NodeStatus } from '../../node-runtime/src/api/node-service.ts'
-import { RELEASES, type Release } from '../support/released/releases.ts'
-import { isFirst, withoutApiNames } from '../support/released/unpack.ts'
+import { LAST_RELEASE } from '../support/released/releases.ts'
 import type { Copy } from './copies.ts'
 import { Host, type HostFiles, SERVICE_USER } from './host.ts'
 import { get, type Ran, type RunOptions, run, system } from './process.ts'
@@ -91,16 +90,22 @@ export class World {
 
   /** Writes the files of the network. @param prepare may add to them */
   async found(prepare: (nodes: readonly HostFiles[]) => Promise<void>): Promise<void> {
-    const { sizes, arbiter, from, isValidator, durability = isValidator ? 'required' : 'preferred' } = this.layout
-    const release = RELEASES.find(({ version }) => version === from)
-    if (from !== undefined && release === undefined) throw new Error(`${from} is no release`)
+    const {
+      sizes,
+      arbiter,
+      from,
+      rules,
+      isValidator,
+      durability = isValidator ? 'required' : 'preferred',
+    } = this.layout
+    if (from !== undefined && from !== LAST_RELEASE.version) throw new Error(`${from} is not the last release`)
     const policy = `${this.folder}.policy.json`
     writeFileSync(policy, JSON.stringify(POLICY))
     mkdirSync(this.folder)
     const { nodes } = await this.json<{ nodes: { node: string; cluster: string; site: string; peer: string }[] }>(
       ...['network', 'init', '--network', NETWORK, '--out', '.', '--authority-url', CONTROL_PLANE],
       ...['--layout', 'custom', '--clusters', Object.keys(sizes).join(), '--sites', 'x,y,z', '--preset', 'metro'],
-      ...['--policy', policy, '--rules', String(release?.rules ?? 4)],
+      ...['--policy', policy],
       ...(arbiter === undefined ? [] : ['--majority', arbiter]),
       // Its default would be for three nodes, of which some are left out below.
       ...['--durability', durability],
@@ -112,13 +117,15 @@ export class World {
       .filter(({ node, cluster }) => Number(node.at(-1)) <= sizes[cluster]!)
       .map(({ peer, ...one }) => ({ ...one, folder: this.path('nodes', one.node), port: Number(peer.split(':')[1]) }))
     const genesis = { ...JSON.parse(readFileSync(this.genesis, 'utf8')), heartbeatBlockMs: HEARTBEAT_BLOCK_MS }
+    // No command founds a network with earlier rules. A genesis of version 1 lacks the field.
+    if (rules !== undefined) genesis.rules = rules === 1 ? undefined : rules
     for (const folder of [this.folder, this.path('control-plane'), ...files.map((one) => one.folder)])
       writeFileSync(join(folder, 'genesis.json'), JSON.stringify(genesis))
     const absent = nodes.filter(({ node }) => !files.some((one) => one.node === node)).map(({ node }) => node)
-    for (const { folder } of files) tailor(join(folder, 'baton.toml'), absent, release)
+    for (const { folder } of files) tailor(join(folder, 'baton.toml'), absent)
     await prepare(files)
-    for (const one of files) this.add(one).release = release ?? null
-    if (release) this.controlPlane.program = this.product.controlPlaneOf(release, this.path('old-control-plane'))
+    for (const one of files) this.add(one).runsRelease = from !== undefined
+    if (from) this.controlPlane.program = this.product.releasedControlPlane(this.path('old-control-plane'))
     for (const cluster of Object.keys(sizes)) {
       const token = ['--role', 'owner', '--name', 'tester', '--expires', '30d', '--out', `${cluster}.token`]
       await this.must('operator', 'create', '--cluster', cluster, ...token, ...this.asOwner(cluster))
@@ -259,9 +266,9 @@ function succeeded(words: readonly string[], ran: Ran): Ran {
   throw new CommandFailed(`baton ${words.slice(0, 2).join(' ')} has ended with status ${ran.status}: ${ran.text}`)
 }
 
-/** `network init` gives all clusters three nodes, and writes for the newest program. */
-function tailor(file: string, absent: readonly string[], release: Release | undefined): void {
+/** `network init` gives all clusters three nodes. */
+function tailor(file: string, absent: readonly string[]): void {
   const tables = readFileSync(file, 'utf8').split(/(?=^\[\[peers\]\])/m)
   const text = tables.filter((table) => !absent.some((node) => table.includes(`"${node}"`))).join('')
-  writeFileSync(file, release && isFirst(release) ? withoutApiNames(text) : text)
+  writeFileSync(file, text)
 }

@@ -1,10 +1,8 @@
 /** The shape of the manual: every page can be found, and a reader's way stays short. */
 import { posix } from 'node:path'
 import { expect, test } from 'vitest'
-import { forwardingPages } from '../../node-runtime/scripts/package-readme.ts'
-import printed from '../released/printed-links.json' with { type: 'json' }
 import { anchorsOf, DOCUMENTS, linksOf, MANUAL, page, sectionOf } from './markdown.ts'
-import { type SourceFile, sourceFiles } from './source-files.ts'
+import { sourceFiles } from './source-files.ts'
 
 const index = page('docs/README.md')
 const wordsOf = (text: string) => text.split(/\s+/).filter((word) => /\w/.test(word)).length
@@ -55,10 +53,10 @@ test.each([
 })
 
 /** @param links from `docs` */
-function missingIn(pages: readonly SourceFile[], links: readonly string[]): string[] {
+function missing(links: readonly string[]): string[] {
   return links.filter((link) => {
     const [file, anchor] = link.split('#')
-    const text = pages.find(({ path }) => path === posix.join('docs', file!))?.text
+    const text = DOCUMENTS.find(({ path }) => path === posix.join('docs', file!))?.text
     return text === undefined || (anchor !== undefined && !anchorsOf(text).has(anchor))
   })
 }
@@ -67,9 +65,5 @@ test('every page and heading that the program names exists', () => {
   const named = ['shared/src', 'node-runtime/src', 'node-runtime/samples', 'worker/src']
     .flatMap((folder) => sourceFiles(folder, /\.(tsx?|toml)$/))
     .flatMap(({ text }) => text.match(/(?<=docs\/|decide\('|page\(')[a-z/-]+\.md(#[\w-]+)?/g) ?? [])
-  expect(missingIn(DOCUMENTS, named)).toEqual([])
-})
-
-test('a package has every page and heading that a released program names, or forwards it', () => {
-  expect(missingIn([...DOCUMENTS, ...forwardingPages()], printed)).toEqual([])
+  expect(missing(named)).toEqual([])
 })

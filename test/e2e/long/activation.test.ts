@@ -1,29 +1,27 @@
-/** A network of version 0.1.0 is upgraded, and its members activate version 2 of the ledger rules, all under load. */
+/** The members of a network with earlier ledger rules activate later ones, under load. */
 
 import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Height } from '@baton/shared/base/ids'
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import type { Action, Receipt } from '@baton/shared/core/chain/types'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { loadKey, type ReadyTransaction, signAction } from '../../../node-runtime/src/client/index.ts'
 import { nowMs } from '../../../node-runtime/src/trial/local-network/now.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { signBundle } from '../../support/e2e/bundle.ts'
+import { baton } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
-import type { E2eNetwork } from '../../support/e2e/network.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 import { verifiedFolder } from '../../support/e2e/verified-folder.ts'
-import { type ReleasedNetwork, startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 
 /** Blocks between the votes and the height. */
 const AHEAD = 30
 
-let released: ReleasedNetwork
 let network: E2eNetwork
 
 beforeAll(async () => {
-  released = await startReleasedNetwork(RELEASES[0], { clusters: [2, 2] })
-  network = released.network
+  network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro', rules: 1 })
 })
 afterAll(() => network?.stop())
 
@@ -41,15 +39,7 @@ function sendBundle(pair: KeyPair, ...actions: readonly OwnedAction[]): Promise<
   return submit(signBundle(network.files.genesis, pair, network.timeline.height + 1_000, ...actions))
 }
 
-async function upgradeAll(load: SteadyLoad): Promise<void> {
-  await released.upgradeControlPlane()
-  for (const { files } of network.nodes) {
-    await released.upgradeNode(files.node)
-    await load.more(30)
-  }
-}
-
-test('[LE14, LE16, LE19] a network of version 0.1.0 is upgraded and begins version 2 of the ledger rules without a stop', async () => {
+test('[LE14, LE16, LE19] a network with version 1 of the ledger rules begins version 2 without a stop', async () => {
   const owners = await Promise.all(network.files.owners.map(({ keyFile }) => loadKey(keyFile)))
   const [owner] = owners as [KeyPair]
   const people = await Promise.all([1, 2, 3].map(() => generateKeyPair()))
@@ -60,7 +50,6 @@ test('[LE14, LE16, LE19] a network of version 0.1.0 is upgraded and begins versi
       expect(await send(writer, { kind: 'put', key, value: '' })).toMatchObject({ ok: true })
   }
   expect(await send(owner, { kind: 'mint', to: people[0]!.publicKey, amount: 100 })).toMatchObject({ ok: true })
-  await upgradeAll(load)
 
   const votedAt = nowMs()
   const start = network.timeline.height + AHEAD
@@ -112,6 +101,28 @@ test('[LE9, LE16] afterwards, transactions of another network or time and mintin
   expect(await mint(50)).toMatchObject({ ok: true })
 })
 
-test('[BK3] a folder that 0.1.0 began, and that has both versions of the ledger rules, verifies', async () => {
+test('[BK3] a folder that has both versions of the ledger rules verifies', async () => {
   expect(await verifiedFolder(network, 'c1-n1')).toMatchObject({ lacks: null })
+})
+
+test.each([1, 2, 3] as const)('[LE19] a network with version %i goes straight to the newest rules', async (rules) => {
+  const own = await E2eNetwork.start({ clusters: [1, 1], preset: 'metro', rules })
+  onTestFinished(() => own.stop())
+  const { genesisFile, nodes, owners } = own.files
+  // An idle chain makes a block in ten seconds, so this height is still ahead after both commands.
+  const start = (await own.agreed()) + AHEAD
+  for (const { keyFile } of owners) {
+    const options = ['--genesis', genesisFile, '--owner-key', keyFile, '--url', nodes[0]!.apiAddress, '--yes']
+    expect(await baton('rules', 'vote', `${KNOWN_RULES}`, '--at', `${start}`, ...options)).toMatchObject({ status: 0 })
+  }
+  const load = await SteadyLoad.start(own, { perSecond: 30 })
+  for (const { node } of nodes) {
+    const inForce = async () => (await own.status(node))?.rules
+    await expect
+      .poll(inForce, { timeout: 60_000 })
+      .toMatchObject({ version: KNOWN_RULES, from: { [KNOWN_RULES]: start } })
+  }
+  await load.more(30)
+  expect(await load.judge()).toMatchObject(NOTHING_WRONG)
+  expect(load.failures).toEqual([])
 })

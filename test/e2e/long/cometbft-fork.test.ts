@@ -1,4 +1,4 @@
-/** A chain begins anew under another id, and older clusters get their chain id. The chain needs the vote of the cluster, so each block proves it. */
+/** A chain begins anew under another id, and clusters of the last release are upgraded. The chain needs the vote of the cluster, so each block proves it. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -12,7 +12,6 @@ import { beginAnew, FORKED } from '../../support/engines/fork.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 import { giveShares } from '../../support/engines/three-hosts.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const SOON = { timeout: 90_000, interval: 500 }
@@ -115,15 +114,15 @@ test(
 )
 
 test(
-  '[SH5, PV2] a cluster of 0.4.0 with shares is upgraded while it votes, and holders of both versions sign together',
+  '[SH5, PV2] a released cluster with shares is upgraded while it votes, and holders of both versions sign together',
   LONG,
   async () => {
-    const released = await startReleasedNetwork(RELEASES[3]!, { clusters: [3], majorities: ['c1'], ...TWO_VALIDATORS })
+    const released = await startReleasedNetwork({ clusters: [3], majorities: ['c1'], ...TWO_VALIDATORS })
     network = released.network
     onTestFinished(() => network.stop())
     await enginesReady(network)
     await giveShares(network, join(chain.home('c1-n1').folder, 'config/priv_validator_key.json'))
-    // The master comes second: it signs with one holder of each version, and its successor with one of 0.4.0.
+    // The master comes second: it signs with one holder of each version, and its successor with a released one.
     const { name: master } = await network.master('c1')
     const others = network.files.nodes.map(({ node }) => node).filter((node) => node !== master)
     for (const node of [others[0]!, master, others[1]!]) {
@@ -135,12 +134,11 @@ test(
   },
 )
 
-// The first release has no engines.
-test.each(RELEASES.slice(1))(
-  '[SG11, PV2] a cluster of $version is upgraded while it votes, and its state has the chain id when no node is older than 0.4.0',
+test(
+  '[SG11, PV2] a released cluster is upgraded while it votes, and each version goes on from the sign state of the other',
   LONG,
-  async (release) => {
-    const released = await startReleasedNetwork(release, { clusters: [2], ...TWO_VALIDATORS })
+  async () => {
+    const released = await startReleasedNetwork({ clusters: [2], ...TWO_VALIDATORS })
     network = released.network
     onTestFinished(() => network.stop())
     const [first, second] = ['c1-n2', 'c1-n1']
@@ -160,7 +158,7 @@ test.each(RELEASES.slice(1))(
     await leads(first)
     // The older node goes on from what the newer one has signed.
     await leads(second)
-    expect(await stateAt(first)).toMatchObject({ chain: release.rules < 4 ? null : CHAIN_ID })
+    expect(await stateAt(first)).toMatchObject({ chain: CHAIN_ID })
     await leads(first)
     await released.upgradeNode(second)
     for (const node of [first, second]) await expect.poll(() => stateAt(node), SOON).toMatchObject({ chain: CHAIN_ID })

@@ -12,7 +12,6 @@ import { baton } from '../../support/e2e/command.ts'
 import { FAR_AHEAD, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { releasedClient } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 
 const [FULL, STANDBY, SHORT] = ['c1-n1', 'c1-n2', 'c1-n3']
 const LEAVE_OUT = '\n[history]\nfetch = false\n'
@@ -93,8 +92,8 @@ test('[HI4] the library and the commands get it from the next node', async () =>
   }
 })
 
-test.each(RELEASES)('[HI4] so does the library of $version', async (release) => {
-  const { library } = await releasedClient(release, network.folder)
+test('[HI4] so does the library of the last release', async () => {
+  const { library } = await releasedClient(network.folder)
   const client = new library.BatonClient({ urls: [SHORT, FULL].map(addressOf) })
   onTestFinished(() => client.close())
   expect(await client.transaction(early.id)).toMatchObject({ height: early.height })

@@ -1,4 +1,4 @@
-/** The program that each release keeps for its Java library, with the present library and a real node. */
+/** The program that the last release keeps for its Java library, with the present library and a real node. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { exportPrivateJwk, generateKeyPair } from '@baton/shared/base/crypto/keys'
@@ -7,8 +7,9 @@ import { newReadingKey } from '../../../node-runtime/src/client/index.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { classPath } from '../../support/java/driver.ts'
 import { MAVEN_MS, QUICK_JVM, ROOT, run } from '../../support/java/maven.ts'
-import { unpackPart, WITH_VERSION_4 } from '../../support/released/folders.ts'
+import { unpackPart } from '../../support/released/folders.ts'
 import { compileJavaProgram, JAVA_PROGRAM } from '../../support/released/java-program.ts'
+import { LAST_RELEASE } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 
 const MODULE = join(ROOT, 'node-runtime/samples/shipments/shipments-1.mjs')
@@ -47,13 +48,13 @@ async function runProgram(folder: string): Promise<string> {
   return run(folder, 'java', ...QUICK_JVM, '-cp', classes, JAVA_PROGRAM, ...given)
 }
 
-describe.each(WITH_VERSION_4)('a Java program for the library of $version', { timeout: MAVEN_MS }, (release) => {
+describe('a Java program for the library of the last release', { timeout: MAVEN_MS }, () => {
   test('[API31] works with the present library as it was compiled', async () => {
-    expect(await runProgram(unpackPart(release, 'java', temporaryFolder()))).toBe(PRINTED)
+    expect(await runProgram(unpackPart(LAST_RELEASE, 'java', temporaryFolder()))).toBe(PRINTED)
   })
 
   test('[API31] compiles with the present library, and works', async () => {
-    const [kept, folder] = [unpackPart(release, 'java', temporaryFolder()), temporaryFolder()]
+    const [kept, folder] = [unpackPart(LAST_RELEASE, 'java', temporaryFolder()), temporaryFolder()]
     await compileJavaProgram(join(kept, `${JAVA_PROGRAM}.java`), folder)
     expect(await runProgram(folder)).toBe(PRINTED)
   })

@@ -1,4 +1,4 @@
-/** Deploys of the real Worker, also of released ones, with changing settings. workerd has no jurisdictions, so the main module adds them as Cloudflare documents them. */
+/** Deploys of the real Worker, with changing settings, also over the databases of releases. workerd has no jurisdictions, so the main module adds them as Cloudflare documents them. */
 import { once } from 'node:events'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -15,9 +15,9 @@ import { miniflareOptions } from '../../../node-runtime/src/operator/control-pla
 import { startWorkerd } from '../../../node-runtime/src/operator/control-plane/workerd.ts'
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { openSession } from '../../support/connections/authority-session.ts'
-import { ANSWERED, unpackPart, WITH_VERSION_4 } from '../../support/released/folders.ts'
-import { readPacked } from '../../support/released/packed.ts'
-import { isAtLeast, releasedPath } from '../../support/released/releases.ts'
+import { ANSWERED, unpackPart } from '../../support/released/folders.ts'
+import { readPacked, unpackFolder } from '../../support/released/packed.ts'
+import { LAST_RELEASE, releasedPath } from '../../support/released/releases.ts'
 import { AUTHORITY, C1, GENESIS } from '../../support/samples/fixed-network.ts'
 import { temporaryFolder } from '../../unit/adapters/sqlite/temporary-folder.ts'
 import { runBaton } from '../../unit/cli/run-baton.ts'
@@ -60,11 +60,11 @@ const SERVES = [200, 200, 200]
 /** One Worker's name: its databases stay from deploy to deploy. */
 function workerOf(genesis: string, authorityKeyJwk: string) {
   const databases = join(temporaryFolder(), 'databases')
-  async function during<T>(variables: Record<string, string>, use: (url: string) => Promise<T>, script = present) {
+  async function during<T>(variables: Record<string, string>, use: (url: string) => Promise<T>) {
     const network = { genesis, authorityChanges: '', site: variables.site }
     const options = miniflareOptions({
       port: 0,
-      script,
+      script: present,
       databases,
       network,
       authorityKeyJwk,
@@ -86,27 +86,29 @@ function workerOf(genesis: string, authorityKeyJwk: string) {
   return { during, databases }
 }
 
-/** A deploy returns the status, or the message, of a registry, the directory and `/healthz`. */
-function deployment(release = ANSWERED.at(-1)!) {
+/**
+ * A deploy returns the status, or the message, of a registry, the directory and `/healthz`.
+ * @param stored the folder of the release with the databases to begin with
+ */
+function deployment(release = LAST_RELEASE, stored?: string) {
   const home = temporaryFolder()
   const genesis = readFileSync(join(unpackPart(release, 'control-plane', home), 'genesis.json'), 'utf8')
-  const { during } = workerOf(
+  const { during, databases } = workerOf(
     genesis,
     readFileSync(join(unpackPart(release, 'keys', home), 'authority.key.json'), 'utf8'),
   )
+  if (stored !== undefined) unpackFolder(releasedPath(release, stored), databases)
   const base = `/v1/networks/${JSON.parse(genesis).network}`
-  const ask = async (url: string, script: string) => {
-    // The registry itself needs a token, and the Worker of a release has no other route to it.
-    const registry = `${base}/clusters/c1${script === present ? '/health' : ''}`
+  const ask = async (url: string) => {
     const said: (number | string)[] = []
-    for (const path of [registry, `${base}/masters`, '/healthz']) {
+    for (const path of [`${base}/clusters/c1/health`, `${base}/masters`, '/healthz']) {
       const answer = await fetch(`${url}${path}`)
       const { error, message } = (await answer.json()) as Record<string, string>
       said.push(answer.ok ? answer.status : `${error}: ${message}`)
     }
     return said
   }
-  return (variables: Record<string, string>, script = present) => during(variables, (url) => ask(url, script), script)
+  return (variables: Record<string, string>) => during(variables, ask)
 }
 
 const refused = (text: RegExp) => SERVES.map(() => expect.stringMatching(text))
@@ -119,27 +121,30 @@ test('[CP8] a jurisdiction that is changed or removed is refused, again and agai
   expect(await deploy({ JURISDICTION: 'eu', SILENT: 'us' })).toEqual(SERVES)
 }, 120_000)
 
-describe.each(ANSWERED)('a deployment of $version', { timeout: 120_000 }, (release) => {
-  const released = String(readPacked(releasedPath(release, 'worker.js')))
-
-  test('[CP8] refuses a jurisdiction that comes with the upgrade', async () => {
-    const deploy = deployment(release)
-    expect(await deploy({}, released)).toEqual(SERVES)
+test.each(ANSWERED)(
+  '[CP8] a deployment of $version refuses a jurisdiction that comes with the upgrade',
+  async (release) => {
+    const deploy = deployment(release, 'control-plane/data/databases')
     expect(await deploy({ JURISDICTION: 'eu' })).toEqual(refused(/^CONFIG_INVALID: .* remove JURISDICTION/))
     expect(await deploy({ SILENT: 'eu' })).toEqual(SERVES)
-  })
-})
+  },
+  120_000,
+)
 
-test('[CP8] a deployment that 0.3.0 has moved stays where it is, and unknown is not taken for empty', async () => {
-  const deploy = deployment()
-  // Later versions refuse the move.
-  const released = String(readPacked(releasedPath(ANSWERED.find(({ version }) => version === '0.3.0')!, 'worker.js')))
-  await deploy({ JURISDICTION: 'us' }, released)
-  const unknown = expect.stringMatching(/^UNREACHABLE: it is unknown whether .* jurisdiction us/)
-  expect(await deploy({ JURISDICTION: 'eu', SILENT: 'us' })).toEqual([unknown, unknown, 200])
-  await deploy({ JURISDICTION: 'eu' }, released)
+test('[CP8] a deployment that 0.3.0 has moved from us to eu stays where it is', async () => {
+  const deploy = deployment(
+    ANSWERED.find(({ version }) => version === '0.3.0'),
+    'moved',
+  )
   expect(await deploy({ JURISDICTION: 'eu' })).toEqual(SERVES)
   expect((await deploy({ JURISDICTION: 'us' })).slice(1)).toEqual(refused(/JURISDICTION = "eu"/).slice(1))
+}, 120_000)
+
+test('[CP8] a silent jurisdiction is not taken for empty', async () => {
+  const deploy = deployment()
+  await deploy({ JURISDICTION: 'us' })
+  const unknown = expect.stringMatching(/^UNREACHABLE: it is unknown whether .* jurisdiction us/)
+  expect(await deploy({ JURISDICTION: 'eu', SILENT: 'us' })).toEqual([unknown, unknown, 200])
 }, 120_000)
 
 test('[CP8] FedRAMP counts as unused if it refuses the account, but not if it is silent or overloaded', async () => {
@@ -196,11 +201,8 @@ describe('baton control-plane check', { timeout: 120_000 }, async () => {
       socket.close()
       return wrongAt(url)
     }
-    for (const release of WITH_VERSION_4) {
-      const OBJECTS = String(readPacked(releasedPath(release, 'worker.js')))
-      const named = isAtLeast(release, '0.5.0') ? release.version : 'an earlier version'
-      expect(await fresh().during({ ...HINT, OBJECTS }, withSession)).toEqual(stale(`runs ${named}`))
-    }
+    const OBJECTS = String(readPacked(releasedPath(LAST_RELEASE, 'worker.js')))
+    expect(await fresh().during({ ...HINT, OBJECTS }, withSession)).toEqual(stale(`runs ${LAST_RELEASE.version}`))
     const OBJECTS_KEY = await exportPrivateJwk(next)
     expect(await fresh().during({ ...HINT, OBJECTS_KEY }, wrongAt)).toEqual(
       stale(`signs with the key ${next.publicKey}`),
@@ -244,7 +246,7 @@ test('[CP9] a jurisdiction, a location or a site that cannot be used is an error
   expect(await deploy({ LOCATION_HINT: 'europe' })).toEqual(refused(/^CONFIG_INVALID: LOCATION_HINT = "europe"/))
   await expect(deploy({ site: 'Site X' })).rejects.toThrow()
 
-  const folder = unpackPart(ANSWERED.at(-1)!, 'control-plane', temporaryFolder())
+  const folder = unpackPart(LAST_RELEASE, 'control-plane', temporaryFolder())
   writeFileSync(join(folder, 'site.txt'), 'Site X\n')
   const run = await runBaton(['control-plane', 'run', folder, '--authority-key', 'none'])
   expect(run.stdout + run.stderr).toContain('site.txt does not have the name of a site')

@@ -1,26 +1,15 @@
-/** Restarts and faults in one network whose clusters mix all versions. The tests run in order: the control plane is upgraded between them. */
+/** Restarts and faults in one network whose clusters mix the last release and the present version. The tests run in order: the control plane is upgraded between them. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import type { E2eNetwork } from '../../support/e2e/network.ts'
-import { snapshot } from '../../support/e2e/old-disk.ts'
 import { operate } from '../../support/e2e/operator.ts'
 import { allVote, rolesIn } from '../../support/e2e/roles.ts'
 import { CONTROL_PLANE, Wiring } from '../../support/e2e/wiring.ts'
 import { type ReleasedNetwork, startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES, type Release } from '../../support/released/releases.ts'
 
-const [FIRST, SECOND] = RELEASES as readonly [Release, Release]
-/** The other nodes run the present version. Each `n1` is the first master, and is at another site than `n2`. */
-const OLD: Readonly<Record<string, Release>> = {
-  'c1-n2': FIRST,
-  'c1-n3': SECOND,
-  'c2-n2': SECOND,
-  'c3-n1': FIRST,
-  'c4-n1': SECOND,
-}
+/** The other nodes run the last release. Each `n1` is the first master, and is at another site than `n2`. */
+const PRESENT = ['c1-n1', 'c2-n1', 'c3-n2', 'c4-n2']
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
-/** Time for a linked standby to say where its log ends. */
-const ATTACH_MS = 2_000
 const SOON = { timeout: 60_000, interval: 100 }
 
 const wiring = new Wiring()
@@ -29,10 +18,10 @@ let network: E2eNetwork
 let load: SteadyLoad
 
 beforeAll(async () => {
-  released = await startReleasedNetwork(FIRST, {
+  released = await startReleasedNetwork({
     clusters: [3, 2, 2, 2],
     policy: { settleTimeMs: 10, switchesPerHour: 100 },
-    releaseOf: (node) => OLD[node] ?? null,
+    present: PRESENT,
     prepare: (files) => wiring.toControlPlane(files),
     release: () => wiring.close(),
   })
@@ -63,32 +52,20 @@ async function underMaster(node: string) {
   return rolesIn(network, cluster)
 }
 
-/** A master sends an entry before it writes it. Killed between the two, it needs an arbiter if its standby is of 0.1.0: see the last test. */
-async function killAtRest(master: string): Promise<void> {
-  await expect.poll(async () => (await network.status(master))?.chain?.stands, SOON).toBeTruthy()
-  await network.node(master).kill()
-}
-
 const logged = (node: string, kind: string, since: number) =>
   network.events(node).filter(({ event, at }) => event === kind && at > since)
 
-describe.each([
-  { version: FIRST.version, release: FIRST },
-  { version: SECOND.version, release: SECOND },
-  { version: 'present', release: undefined },
-])('under a control plane of version $version', ({ release }) => {
+describe.each(['released', 'present'])('under the %s control plane', (version) => {
   test('[PV1, RG2] new masters restart beside old standbys, and old masters beside new ones', async () => {
     const before = await Promise.all(CLUSTERS.map((cluster) => underMaster(`${cluster}-n1`)))
     // Without an arbiter, no standby takes over.
     await network.killAuthority()
-    await Promise.all(before.slice(1).map(({ master }) => network.node(master).kill()))
-    await killAtRest('c1-n1')
+    await Promise.all(before.map(({ master }) => network.node(master).kill()))
     for (const { master } of before) network.start(master)
     await Promise.all(before.map(({ master }) => acknowledgedHeight(network, [master])))
-    await released.upgradeControlPlane(release)
+    await (version === 'present' ? released.upgradeControlPlane() : network.startAuthority())
     for (const [at, { master, epoch }] of before.entries()) {
-      const next = master in OLD ? epoch : epoch + 1
-      expect(await network.master(CLUSTERS[at]!, next)).toEqual({ name: master, epoch: next })
+      expect(await network.master(CLUSTERS[at]!, epoch + 1)).toEqual({ name: master, epoch: epoch + 1 })
     }
   })
 
@@ -98,10 +75,8 @@ describe.each([
     await Promise.all([master, standby].map((node) => network.node(node).kill()))
     network.start(master)
     await acknowledgedHeight(network, [master])
-    // An old arbiter grants no recovery, so the master says that it believes its own disk.
-    const [path, other] = release ? ['recovery-fallback', 'recovery-began'] : ['recovery-ended', 'recovery-fallback']
-    await expect.poll(() => logged(master, path, since), SOON).not.toEqual([])
-    expect(logged(master, other, since)).toEqual([])
+    await expect.poll(() => logged(master, 'recovery-ended', since), SOON).not.toEqual([])
+    expect(logged(master, 'recovery-fallback', since)).toEqual([])
   })
 })
 
@@ -133,26 +108,5 @@ describe('under the present control plane', () => {
     await acknowledgedHeight(network, [standby])
     wiring.mend()
     expect(next.name).toBe(standby)
-  })
-
-  test('[PV1, RG2] a restarted master with a shorter log than its standby of 0.1.0 waits, and the cluster votes again when the arbiter is back', async () => {
-    // With c1-n3 down, the other two are the sync set, whoever has won after the power cut, and only the standby has the longer log.
-    await network.node('c1-n3').kill()
-    const { master, standby, epoch } = await underMaster('c1-n1')
-    expect(OLD[standby]).toBe(FIRST)
-    await network.killAuthority()
-    const putBack = snapshot(network, master)
-    await acknowledgedHeight(network, [master])
-    await putBack()
-    network.start(master)
-    // A standby without a link would be awaited too.
-    await expect
-      .poll(async () => (await network.status(master))?.peers.unreached, SOON)
-      .toMatchObject([{ node: 'c1-n3' }])
-    const since = Date.now() + ATTACH_MS
-    await expect.poll(() => logged(master, 'return-waits', since).at(-1)?.logs, SOON).toContain(standby)
-    await network.startAuthority()
-    await network.master('c1', epoch + 1)
-    await allVote(network, ['c1'])
   })
 })

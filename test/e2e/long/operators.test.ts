@@ -175,7 +175,7 @@ describe('operators of a running network', () => {
     })
     expect(network.events(standby.node).map(({ event }) => event)).toContain('alert-raised')
     expect((await as('viewer', 'explain', 'c1')).output).toContain(`${standby.node} is evicted (operator: bad disk)`)
-    expect(await as('operator', 'node', 'clear', standby.node, '--yes')).toMatchObject({ status: 0 })
+    expect(await as('operator', 'clear', standby.node, '--yes')).toMatchObject({ status: 0 })
     await waitFor('it to be free', 20_000, async () => (await status())?.quarantine === null)
   })
 

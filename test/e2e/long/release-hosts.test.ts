@@ -89,9 +89,9 @@ test('[PKG6, PKG7] the deb runs a node after three commands, and again after a r
   await expectRemovalKeeps(host, 'second')
 })
 
-test('[PKG7] a node that npm has installed as 0.3.0 goes on under the deb, with its data', async () => {
+test('[PKG7] a node that npm has installed goes on under the deb, with its data', async () => {
   const npm = dirname(dirname(realpathSync(done(['sh', '-c', 'command -v npm']).trim())))
-  const host = await booted(file('baton_*_amd64.deb'), toolPath('baton-0.3.0'), process.execPath, npm, unpacked)
+  const host = await booted(file('baton_*_amd64.deb'), file('baton-node-*.tgz'), process.execPath, npm, unpacked)
   host.done(`chmod -R a+rX . && mv node /usr/local/bin/ && ln -s /srv/work/npm/bin/npm-cli.js /usr/local/bin/npm
     (umask 022 && npm install -g --offline ./baton-node-*.tgz)
     baton ${INIT}
@@ -99,9 +99,10 @@ test('[PKG7] a node that npm has installed as 0.3.0 goes on under the deb, with 
     mkdir -m 755 /var/lib/baton && cp -r trade/nodes/c1-n1 /var/lib/baton/
     sed -n 's/^#   //p' /var/lib/baton/c1-n1/baton.service | bash -e`)
   await write(host, 'old')
-  await host.until('baton status --json', /"version": ?"0\.3\.0"/)
+  const pid = host.done('systemctl show -P MainPID baton')
 
   host.done(FROM_NPM)
+  expect(host.done('systemctl show -P MainPID baton')).not.toBe(pid)
   await host.until('baton status --json', new RegExp(`"version": ?"${VERSION}"`))
   expect(host.done('systemctl show -P FragmentPath -P UnitFileState baton')).toMatch(
     /\/lib\/systemd\/system\/baton\.service\nenabled\n/,

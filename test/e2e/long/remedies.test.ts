@@ -22,7 +22,6 @@ import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 
 const SOON = { timeout: 90_000, interval: 2_000 }
 const LONG = { timeout: 300_000 }
@@ -111,9 +110,12 @@ test(
   '[DG4, LE19] upgrade names the node that lacks the agreed rules, and the new program ends the problem',
   LONG,
   async () => {
-    const release = RELEASES.find(({ rules }) => rules === 3)!
-    const releaseOf = (node: string) => (node === 'c1-n2' ? release : null)
-    const { network, upgradeNode } = await startReleasedNetwork(release, { clusters: [2], releaseOf })
+    const { network, upgradeNode } = await startReleasedNetwork({
+      clusters: [2],
+      present: ['c1-n1'],
+      rules: 3,
+      knownRules: 3,
+    })
     onTestFinished(() => network.stop())
     const owner = await loadKey(network.files.owners[0]!.keyFile)
     await network.client().execute(owner, { kind: 'put', key: 'rules/4/c1', value: '1000' })

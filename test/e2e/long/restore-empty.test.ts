@@ -10,7 +10,6 @@ import { E2eNetwork } from '../../support/e2e/network.ts'
 import { askArbiter, operate } from '../../support/e2e/operator.ts'
 import { rolesIn } from '../../support/e2e/roles.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 
 const SOON = { timeout: 45_000, interval: 500 }
 const DONE = { status: 0 }
@@ -125,21 +124,14 @@ test('[RG13] a policy, and a member that genesis does not name, come back', asyn
   await ann.failOver()
 })
 
-test('[RG13] a cluster with a node of 0.5.0 waits for its owner, and both commands restore it', async () => {
-  const release = RELEASES.find(({ version }) => version === '0.5.0')!
-  const releaseOf = (node: string) => (node === 'c1-n1' ? release : null)
-  const released = await startReleasedNetwork(release, { clusters: [2], releaseOf })
-  const { network, ...ann } = await operatorOf(released.network)
+test('[RG13] a node of the last release gives its promise too', async () => {
+  const released = await startReleasedNetwork({ clusters: [2], present: ['c1-n2'] })
+  const ann = await operatorOf(released.network)
   await released.upgradeControlPlane()
-  const raise = () => operate(network, 'c1', 'restore', 'raise-generation', 'c1', '--yes')
-  for (const [at, restore] of [ann.accept, raise].entries()) {
-    await network.whole()
-    await ann.startEmpty()
-    await expect.poll(() => ann.status('c1-n2'), SOON).toContain('It needs a promise of c1-n1.')
-    expect(await restore()).toMatchObject(DONE)
-    await ann.restored('c1', { generation: at + 1, recovering: false })
-    await ann.failOver()
-  }
+  await ann.network.whole()
+  await ann.startEmpty()
+  await ann.restored('c1', { generation: 1, recovering: false })
+  await ann.failOver()
 })
 
 test('[RG13, ID1] every certificate is signed by an owner key that genesis does not name', async () => {

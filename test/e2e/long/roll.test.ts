@@ -12,7 +12,6 @@ import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { tokenOf } from '../../support/e2e/operator.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 
 const apiOf = (network: E2eNetwork, node: string) => network.node(node).files.apiAddress
 
@@ -55,15 +54,13 @@ async function remote(network: E2eNetwork, start: (node: string) => unknown) {
   return { hosts, roll }
 }
 
-test('a roll upgrades nodes of 0.3.0 under load, stops at a command that fails, and goes on when it is run again', async () => {
-  const release = RELEASES.find(({ version }) => version === '0.3.0')!
-  const { network, startUpgraded } = await startReleasedNetwork(release, { clusters: [3] })
+test('a roll upgrades nodes of the last release under load, stops at a command that fails, and goes on when it is run again', async () => {
+  const { network, startUpgraded } = await startReleasedNetwork({ clusters: [3] })
   onTestFinished(() => network.stop())
   const starts: Promise<void>[] = []
   const { hosts, roll } = await remote(network, (node) => starts.push(startUpgraded(node)))
   const load = await SteadyLoad.start(network, { perSecond: 20 })
   const { epoch } = await network.master('c1')
-  expect((await baton('can-stop', '--url', apiOf(network, 'c1-n1'))).errors).toMatch(/before 0\.4\.0/)
 
   hosts.failsFor = 'c1-n2'
   const failed = await roll(network.authorityUrl, '--to', VERSION)

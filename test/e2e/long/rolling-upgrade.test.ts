@@ -1,5 +1,5 @@
 /**
- * Upgrades the nodes and the control plane of each released version one by one under load. Then tests the client, during switches and without the
+ * Upgrades the nodes and the control plane of the last release one by one under load. Then tests the client, during switches and without the
  * control plane.
  */
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
@@ -8,61 +8,51 @@ import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { checkDeployed } from '../../../node-runtime/src/operator/control-plane/check-deployed.ts'
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
-import { times } from '../../checks/long.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
+import { LAST_RELEASE } from '../../support/released/releases.ts'
 
 /** The nodes of c3 are their own arbiter. c1 switches under the old Worker, and the old nodes of c2 switch under the new one. */
 const BEFORE_CONTROL_PLANE = ['c1-n1', 'c1-n2', 'c3-n1']
 const AFTER_CONTROL_PLANE = ['c2-n1', 'c2-n2', 'c3-n2', 'c3-n3']
 const PEERS = BEFORE_CONTROL_PLANE.length + AFTER_CONTROL_PLANE.length - 1
 
-/** The short run takes the oldest and the newest, so that it does not grow with each release. */
-const UPGRADED = [RELEASES[0], ...RELEASES.slice(1).reverse()].slice(0, times(RELEASES.length, 2))
-
-test.each(UPGRADED)(
-  '[PV1, PV2] nodes and control plane of version $version are upgraded one by one under load: nothing is lost, and no client gets an error',
-  async (release) => {
-    const { network, upgradeNode, upgradeControlPlane } = await startReleasedNetwork(release, {
-      clusters: [2, 2, 3],
-      majorities: ['c3'],
-    })
-    onTestFinished(() => network.stop())
-    // A node that has just started may not be linked to every other node yet.
-    const programsAt = (node: string) => expect.poll(async () => (await network.status(node))?.peers.programs)
-    const checkedVersion = async () => {
-      const findings = await checkDeployed(network.authorityUrl, network.files.genesis, VERSION)
-      expect(findings.filter(({ ok }) => !ok)).toEqual([])
-      return findings.find(({ what }) => what === 'version')?.detail
+test('[PV1, PV2] nodes and control plane of the last release are upgraded one by one under load: nothing is lost, and no client gets an error', async () => {
+  const { network, upgradeNode, upgradeControlPlane } = await startReleasedNetwork({
+    clusters: [2, 2, 3],
+    majorities: ['c3'],
+  })
+  onTestFinished(() => network.stop())
+  // A node that has just started may not be linked to every other node yet.
+  const programsAt = (node: string) => expect.poll(async () => (await network.status(node))?.peers.programs)
+  const checkedVersion = async () => {
+    const findings = await checkDeployed(network.authorityUrl, network.files.genesis, VERSION)
+    expect(findings.filter(({ ok }) => !ok)).toEqual([])
+    return findings.find(({ what }) => what === 'version')?.detail
+  }
+  const load = await SteadyLoad.start(network, { perSecond: 30 })
+  const upgrade = async (nodes: readonly string[]) => {
+    for (const node of nodes) {
+      await upgradeNode(node)
+      await load.more(30)
     }
-    const load = await SteadyLoad.start(network, { perSecond: 30 })
-    const upgrade = async (nodes: readonly string[]) => {
-      for (const node of nodes) {
-        await upgradeNode(node)
-        await load.more(30)
-      }
-    }
+  }
 
-    // What docs/upgrade/upgrades.md tells the versions apart by.
-    const isFirst = release.version === '0.1.0'
-    const status = await network.status('c1-n1')
-    expect([status?.version, status?.rules === undefined]).toEqual([release.reports, isFirst])
-    expect(await checkedVersion()).toBe(`${isFirst ? 'an earlier one' : release.reports}; this command is ${VERSION}`)
+  expect((await network.status('c1-n1'))?.version).toBe(LAST_RELEASE.version)
+  expect(await checkedVersion()).toBe(`${LAST_RELEASE.version}; this command is ${VERSION}`)
 
-    await load.more(30)
-    await upgrade(BEFORE_CONTROL_PLANE)
-    await programsAt('c1-n1').toEqual({ [release.reports]: 4, [VERSION]: 2 })
-    await programsAt('c2-n1').toEqual({ [release.reports]: 3, [VERSION]: 3 })
-    await upgradeControlPlane()
-    await upgrade(AFTER_CONTROL_PLANE)
-    for (const { files } of network.nodes) await programsAt(files.node).toEqual({ [VERSION]: PEERS })
-    expect(await checkedVersion()).toBe(VERSION)
-    expect(await load.judge()).toMatchObject(NOTHING_WRONG)
-    expect(load.failures).toEqual([])
-  },
-)
+  await load.more(30)
+  await upgrade(BEFORE_CONTROL_PLANE)
+  await programsAt('c1-n1').toEqual({ [LAST_RELEASE.version]: 4, [VERSION]: 2 })
+  await programsAt('c2-n1').toEqual({ [LAST_RELEASE.version]: 3, [VERSION]: 3 })
+  await upgradeControlPlane()
+  await upgrade(AFTER_CONTROL_PLANE)
+  for (const { files } of network.nodes) await programsAt(files.node).toEqual({ [VERSION]: PEERS })
+  expect(await checkedVersion()).toBe(VERSION)
+  expect(await load.judge()).toMatchObject(NOTHING_WRONG)
+  expect(load.failures).toEqual([])
+})
 
 describe('the client', () => {
   let network: E2eNetwork

@@ -5,7 +5,7 @@ import { decodePeer, encodePeerAs } from '@baton/shared/wire/peer-codec'
 import { goldenBytes, plainBytes } from '../target.ts'
 
 export function seeds() {
-  return goldenBytes('peer-frames', 'peer-frames-5', 'peer-frames-6')
+  return goldenBytes('peer-frames', 'peer-frames-10')
 }
 
 export function check(input: Buffer): void {

@@ -1,4 +1,4 @@
-/** Clients of a released version that go on paying while a test upgrades their network. */
+/** Clients of the last release that go on paying while a test upgrades their network. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
@@ -8,7 +8,6 @@ import { commandWithin } from '../e2e/command.ts'
 import type { E2eNetwork } from '../e2e/network.ts'
 import { keyOf } from '../heavy-transactions.ts'
 import { releasedClient } from './programs.ts'
-import type { Release } from './releases.ts'
 
 const ASSET = 'c1/eur'
 const ROWS = 5
@@ -40,8 +39,8 @@ function notYet(error: { readonly code?: string }): undefined {
 }
 
 /** The library and `baton submit`, each paying an account of its own. */
-export async function startOldClients(release: Release, network: E2eNetwork, owner: KeyPair) {
-  const { library, command } = await releasedClient(release, network.folder)
+export async function startOldClients(network: E2eNetwork, owner: KeyPair) {
+  const { library, command } = await releasedClient(network.folder)
   const { genesis, nodes, owners } = network.files
   const urls = nodes.map(({ apiAddress }) => apiAddress)
   const client = new library.BatonClient({ urls, genesis, route: 'masters', retryForMs: 60_000 })
@@ -66,14 +65,14 @@ export async function startOldClients(release: Release, network: E2eNetwork, own
       file,
       `${JSON.stringify({ pay: { to: ofCommand.publicKey, amount: 1, asset: ASSET } })}\n`.repeat(ROWS),
     )
-    // From 0.3.0 on, the command asks before it repeats the payments of another file.
-    const options = ['--key', owners[0]!.keyFile, '--url', urls.join(), ...(release.rules >= 3 ? ['--yes'] : [])]
+    // The command asks before it repeats the payments of another file.
+    const options = ['--key', owners[0]!.keyFile, '--url', urls.join(), '--yes']
     expect(await commandWithin(120_000, command, 'submit', file, ...options)).toMatchObject({ status: 0 })
   })
   return {
     client,
     more: () => Promise.all([calls.more(), files.more()]),
-    /** From 0.3.0 on: the command pays so many new accounts, each with a reference, in one transaction. */
+    /** The command pays so many new accounts, each with a reference, in one transaction. */
     async payInvoices(count: number) {
       const file = join(network.folder, 'invoices.jsonl')
       const line = (at: number) =>

@@ -1,11 +1,10 @@
-/** Runs a network with the programs of a released version (`test/released`), and upgrades them one by one. */
+/** Runs a network with the programs of the last release (`test/released`), and upgrades them one by one. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { E2eNetwork, type E2eOptions } from '../e2e/network.ts'
-import type { Release } from './releases.ts'
-import { clientIn, isFirst, programIn, unpack, withoutApiNames, workerIn } from './unpack.ts'
+import { LAST_RELEASE } from './releases.ts'
+import { clientIn, programIn, unpack, workerIn } from './unpack.ts'
 
 export interface ReleasedNetwork {
   readonly network: E2eNetwork
@@ -13,37 +12,35 @@ export interface ReleasedNetwork {
   upgradeNode(node: string): Promise<void>
   /** The same for a node that has ended. */
   startUpgraded(node: string): Promise<void>
-  /** Replaces the Worker as `wrangler deploy` does: the databases stay, and the nodes open new sessions. @param to default: the present version */
-  upgradeControlPlane(to?: Release): Promise<void>
+  /** Replaces the Worker as `wrangler deploy` does: the databases stay, and the nodes open new sessions. */
+  upgradeControlPlane(): Promise<void>
 }
 
 export interface ReleasedOptions
-  extends Pick<E2eOptions, 'clusters' | 'majorities' | 'policy' | 'prepare' | 'release'> {
-  /** The release that a node begins with, or null for the present version. Default: that of the control plane. */
-  readonly releaseOf?: (node: string) => Release | null
+  extends Pick<E2eOptions, 'clusters' | 'majorities' | 'policy' | 'prepare' | 'release' | 'rules'> {
+  /** The nodes that begin with the present program. */
+  readonly present?: readonly string[]
+  /** The newest ledger rules that the released nodes know. With this option, a test can vote for rules that they lack. */
+  readonly knownRules?: number
 }
 
-/** The control plane begins with the program of the release, and the network has the files of that release. */
-export async function startReleasedNetwork(release: Release, options: ReleasedOptions): Promise<ReleasedNetwork> {
-  const { releaseOf = () => release, prepare } = options
-  const upgraded = new Set<string>()
+/** The control plane begins with the program of the release. */
+export async function startReleasedNetwork(options: ReleasedOptions): Promise<ReleasedNetwork> {
+  const upgraded = new Set(options.present)
   let folder: string
-  let deployed: Release | undefined = release
+  let isDeployed = false
   const network = await E2eNetwork.start({
-    ...options,
     preset: 'metro',
-    rules: release.rules,
+    rules: LAST_RELEASE.rules,
+    ...options,
     async prepare(files) {
-      if (isFirst(release)) removeApiNames(files)
       folder = join(files.folder, 'released')
       unpack(folder)
-      await prepare?.(files)
+      if (options.knownRules !== undefined) setKnownRules(programIn(folder), options.knownRules)
+      await options.prepare?.(files)
     },
-    programOf(node) {
-      const its = upgraded.has(node) ? null : releaseOf(node)
-      return its === null ? undefined : programIn(folder, its)
-    },
-    workerOf: () => deployed && workerIn(folder, deployed),
+    programOf: (node) => (upgraded.has(node) ? undefined : programIn(folder)),
+    workerOf: () => (isDeployed ? undefined : workerIn(folder)),
   })
   const startUpgraded = async (node: string) => {
     upgraded.add(node)
@@ -58,8 +55,8 @@ export async function startReleasedNetwork(release: Release, options: ReleasedOp
       expect(await network.ended(node)).toBe('exit status 0')
       await startUpgraded(node)
     },
-    async upgradeControlPlane(to) {
-      deployed = to
+    async upgradeControlPlane() {
+      isDeployed = true
       await network.killAuthority()
       await network.startAuthority()
     },
@@ -74,13 +71,15 @@ export interface ReleasedClient {
 }
 
 /** @param folder of the test, which removes it */
-export async function releasedClient(release: Release, folder: string): Promise<ReleasedClient> {
+export async function releasedClient(folder: string): Promise<ReleasedClient> {
   const own = mkdtempSync(join(folder, 'released-'))
   unpack(own)
-  const command = clientIn(own, release)
+  const command = clientIn(own)
   return { library: await import(command), command }
 }
 
-function removeApiNames({ nodes }: NetworkFiles): void {
-  for (const { configFile } of nodes) writeFileSync(configFile, withoutApiNames(readFileSync(configFile, 'utf8')))
+function setKnownRules(program: string, version: number): void {
+  const parts = readFileSync(program, 'utf8').split(`KNOWN_RULES=${LAST_RELEASE.rules};`)
+  expect(parts.length).toBe(2)
+  writeFileSync(program, parts.join(`KNOWN_RULES=${version};`))
 }

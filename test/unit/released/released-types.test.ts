@@ -1,16 +1,15 @@
-/** The types that the package publishes, against those of each release. A program that compiled with the release must still compile. */
+/** The types that the package publishes, against those of the last release. A program that compiled with the release must still compile. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { assert, beforeAll, describe, expect, test } from 'vitest'
 import { readPacked } from '../../support/released/packed.ts'
 import { buildPublishedTypes, type PublishedTypes } from '../../support/released/published-types.ts'
-import { RELEASES, type Release, releasedPath } from '../../support/released/releases.ts'
+import { LAST_RELEASE, releasedPath } from '../../support/released/releases.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const COMPILE_MS_MAX = 120_000
-const WITH_TYPES = RELEASES.filter((release) => existsSync(releasedPath(release, 'types.json.br')))
 
 /**
  * A type also fits one that lacks an optional field, or has `any` in a field. So `Whole` requires every field, names `any`, and turns a call into fields.
@@ -144,22 +143,13 @@ function misfits(released: PublishedTypes, present: PublishedTypes): string {
   return `status ${status}\n${said}${stderr}`
 }
 
-function releasedTypes(release: Release): PublishedTypes {
-  return JSON.parse(readPacked(releasedPath(release, 'types.json')).toString())
-}
-
+const released: PublishedTypes = JSON.parse(readPacked(releasedPath(LAST_RELEASE, 'types.json')).toString())
 let present: PublishedTypes
 beforeAll(() => {
   present = buildPublishedTypes()
 }, COMPILE_MS_MAX)
 
-test('every release from 0.3.0 on has its types', () => {
-  expect(WITH_TYPES).toEqual(RELEASES.slice(2))
-})
-
-describe.each(WITH_TYPES)('the published types of version $version', { timeout: COMPILE_MS_MAX }, (release) => {
-  const released = releasedTypes(release)
-
+describe('the published types of the last release', { timeout: COMPILE_MS_MAX }, () => {
   test.each(Object.entries(released.entries))('%s still exports every name', (entry, file) => {
     const names = exportedNames(released, file)
     expect(exportedNames(present, present.entries[entry]!)).toEqual(expect.arrayContaining(names))
@@ -172,19 +162,14 @@ describe.each(WITH_TYPES)('the published types of version $version', { timeout: 
 })
 
 describe('the comparison', { timeout: COMPILE_MS_MAX }, () => {
-  const released = releasedTypes(WITH_TYPES[0]!)
-
-  function changed(
-    changes: readonly (readonly [from: string, to: string, ...unknown[]])[],
-    types = released,
-  ): PublishedTypes {
-    const files = { ...types.files }
+  function changed(changes: readonly (readonly [from: string, to: string, ...unknown[]])[]): PublishedTypes {
+    const files = { ...released.files }
     for (const [from, to] of changes) {
       const file = Object.keys(files).find((name) => files[name]!.includes(from))
       assert(file !== undefined, from)
       files[file] = files[file]!.replace(from, to.replace('…', from))
     }
-    return { ...types, files }
+    return { ...released, files }
   }
 
   test('allows new names, optional options and arguments, and new fields of answers', () => {
@@ -220,8 +205,7 @@ describe('the comparison', { timeout: COMPILE_MS_MAX }, () => {
     ['ValueOf<Given> | undefined', '… | null'],
     ['Record<string, ArgumentType>>>(action', 'Record<string, ArgumentKind>>>(action'],
   ])('finds a change of `%s` in the arguments of an action', (from, to) => {
-    const withActions = releasedTypes(RELEASES.find(({ version }) => version === '0.6.0')!)
-    expect(misfits(withActions, changed([[from, to]], withActions))).toContain('_application.defineAction<')
+    expect(misfits(released, changed([[from, to]]))).toContain('_application.defineAction<')
   })
 
   test.each(['BlockRange', 'Application'])('finds a new field that a program must give in %s', (name) => {

@@ -1,4 +1,4 @@
-/** Calls that the library of 0.2.0 took, with values of other types than it declared, or with fields of a program's own. */
+/** Calls that the library of the last release takes, with values of other types than it declares, or with fields of a program's own. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,13 +6,12 @@ import type { Height } from '@baton/shared/base/ids'
 import { afterAll, expect, test } from 'vitest'
 import * as present from '../../../node-runtime/src/client/index.ts'
 import { releasedClient } from '../../support/released/programs.ts'
-import { RELEASES } from '../../support/released/releases.ts'
 import { HASH_A, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { startLedgerNode } from '../api/ledger-node.ts'
 import { NETWORK } from '../ledger/ledger-network.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-untyped-'))
-const { library: released } = await releasedClient(RELEASES.find(({ version }) => version === '0.2.0')!, folder)
+const { library: released } = await releasedClient(folder)
 const node = await startLedgerNode(2)
 afterAll(async () => {
   await node.stop()
@@ -71,7 +70,7 @@ test.each<[string, ...unknown[]]>([
   ['query', 'record/a', { limit: 5, name: 'x' }],
   ['blocks', { from: 1, to: 1, label: 'x' }, { traceId: 'x' }],
   ['transactions', { key: 'a' }, { limit: 1, page: 2 }],
-])('[API17] call %# (%s) has the result that it had in 0.2.0', async (name, ...given) => {
+])('[API17] call %# (%s) has the result that it had in the last release', async (name, ...given) => {
   async function resultIn(library: typeof present): Promise<unknown> {
     const options = { urls: [new URL(`http://${node.url}`)], token: null, network: null, retryForMs: null }
     const client = new library.BatonClient({ ...options, serviceName: 'billing' } as never)
