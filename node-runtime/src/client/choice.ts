@@ -62,12 +62,12 @@ export class Choice {
   }
 
   /** Keeps connections to the nodes that would take the place of this one. The nodes of a cluster follow each other, so its standby is among them. */
-  prepareFailover({ url }: Endpoint): void {
+  prepareFailover(inUse: Endpoint): void {
     const { urls } = this.#known
-    const at = urls.indexOf(url)
+    const at = urls.indexOf(inUse.url)
     for (let step = 1; step <= READY_NODES && step < urls.length; step++) {
       const next = urls[(at + step) % urls.length]!
-      if (this.#known.isGiven(next)) this.#at(next).keepReady()
+      if (this.#known.isGiven(next)) this.#at(next).keepReady(inUse)
     }
   }
 

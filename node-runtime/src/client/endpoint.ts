@@ -8,6 +8,7 @@ import { wholeAnswer } from '../platform/http/whole-answer.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
 import { type ClientTls, CONNECT_MS, type Connections, type NodeTrust } from './connections.ts'
+import { ReadyConnections } from './ready-connections.ts'
 import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
@@ -61,8 +62,6 @@ export interface SaidOfItself {
 const NO_CONNECTION = new Set<unknown>(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT'])
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
-/** Less than the time after which the pool closes an idle connection. */
-const READY_MS = 20_000
 const SILENT_STREAM =
   'check that the node runs. If it answers other requests, a proxy collects the stream: set `proxy_buffering off` in each nginx'
 /** Their answers have blocks, receipts or entries of the state. */
@@ -77,8 +76,8 @@ export class Endpoint {
   readonly #prober: Connections | null
   readonly #shared: SharedAddress | null
   readonly #trust: { readonly tls: ClientTls; readonly nodes: NodeTrust | undefined }
-  /** When the pool last sent a request. */
-  #usedAt = Number.NEGATIVE_INFINITY
+  readonly #ready = new ReadyConnections(() => this.#exchange(this.#pool, { method: 'GET', path: PROBE_PATH }))
+  #openCalls = 0
   /** Each serves one stream or probe. Null after `close`. */
   #singles: Set<Connections> | null = new Set()
   /** Requests that wait for a connection, oldest first. */
@@ -124,6 +123,7 @@ export class Endpoint {
     const { withinMs = Number.POSITIVE_INFINITY, signal } = request
     const endsAt = performance.now() + withinMs
     const unwatch = request.onTrouble === undefined ? null : this.silence.watch(request.onTrouble)
+    this.#openCalls += 1
     try {
       if (this.#freeConnections > 0) this.#freeConnections -= 1
       else await this.#awaitConnection(withinMs, signal)
@@ -134,6 +134,7 @@ export class Endpoint {
         this.#passConnectionOn()
       }
     } finally {
+      this.#openCalls -= 1
       unwatch?.()
     }
   }
@@ -181,11 +182,9 @@ export class Endpoint {
     throw this.#unreachable('the connection closed')
   }
 
-  /** Keeps a connection open to a node that gets no calls now, so that a failover does not wait for the handshakes of TLS. */
-  keepReady(): void {
-    if (!this.#origin.startsWith('https:') || performance.now() - this.#usedAt < READY_MS) return
-    this.#usedAt = performance.now()
-    this.#exchange(this.#pool, { method: 'GET', path: PROBE_PATH }).catch(() => undefined)
+  /** Prepares this node to take the calls of that one. */
+  keepReady(inUse: Endpoint): void {
+    if (this.#origin.startsWith('https:')) this.#ready.keep(inUse.#openCalls, performance.now())
   }
 
   #single(): Connections {
@@ -236,7 +235,7 @@ export class Endpoint {
 
   async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
     const sentAt = performance.now()
-    this.#usedAt = sentAt
+    this.#ready.used(sentAt)
     const { status, headers, text } = await this.#exchange(this.#pool, request, withinMs)
     const isSuccess = status === 200 || request.alsoGood?.includes(status) === true
     this.silence.answered(performance.now() - sentAt, isSuccess)

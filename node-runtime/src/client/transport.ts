@@ -1,7 +1,7 @@
 /** The connections of the client to one origin on Node, with undici. `web/transport.ts` takes the place of this file elsewhere. */
 
 import { setMaxListeners } from 'node:events'
-import type { TLSSocket } from 'node:tls'
+import { createSecureContext, type SecureContextOptions, type TLSSocket } from 'node:tls'
 import { buildConnector, Client, type Dispatcher, Pool } from 'undici'
 import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/proxy-for.ts'
 import { openTunnel } from '../platform/http/forward-proxy/tunnel-agent.ts'
@@ -61,9 +61,10 @@ export const transport: Transport = {
 }
 
 /** ID12: lets a connection pass if a certificate authority vouches for the server, or if the server is a node of these clusters. */
-function nodeGate(tls: buildConnector.BuildOptions, { clusters, isTokenByProof }: NodeTrust) {
+function nodeGate(tls: buildConnector.BuildOptions & SecureContextOptions, { clusters, isTokenByProof }: NodeTrust) {
   // Node does not check the host name of a resumed session, and would resume one that has failed that check.
-  const secure = buildConnector({ ...tls, rejectUnauthorized: false, maxCachedSessions: 0 })
+  const secureContext = createSecureContext(tls)
+  const secure = buildConnector({ ...tls, secureContext, rejectUnauthorized: false, maxCachedSessions: 0 })
   /** What the first server has proven. If that decides the token, every later one must prove the same. */
   let first: ClusterAccess | null | undefined
   async function admit(socket: TLSSocket): Promise<TLSSocket> {
