@@ -1,10 +1,12 @@
 /** The results of executed blocks: the blocks, transactions by id, the state of the application and the leaves of its tree. */
+
 import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { splitIds } from '@baton/shared/core/chain/execution/executed-ids'
 import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import type { NodeWrite } from '@baton/shared/core/node/store'
+import { absenceCheck } from './absent-id.ts'
 
 type ChainWrite = Exclude<LedgerWrite, { readonly kind: 'compact' }>
 
@@ -99,6 +101,7 @@ function transactionTable(database: DatabaseSync) {
     database,
     'SELECT height, position, receipt FROM transactions WHERE id = unhex(?)',
   )
+  const checkAbsent = absenceCheck(database)
   const remove = database.prepare('DELETE FROM transactions WHERE id = unhex(?) AND height = ?')
   // A new row: one that shrinks in its place frees no page.
   const empty = database.prepare(`
@@ -115,8 +118,9 @@ function transactionTable(database: DatabaseSync) {
     },
     get(id: Hash): ReturnType<ChainReader['transaction']> {
       const row = select(id)
-      if (row === undefined) return null
-      return { height: row[0], index: row[1], receipt: row[2] }
+      if (row !== undefined) return { height: row[0], index: row[1], receipt: row[2] }
+      checkAbsent(id)
+      return null
     },
   }
 }

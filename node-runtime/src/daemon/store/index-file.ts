@@ -5,9 +5,11 @@
  * It is divided into parts of consecutive transactions. A search visits them from the newest to the oldest and sorts within one part only, so it never
  * has to sort a long chain. New rows all go into the last part, so that few pages change.
  */
+
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { crc32 } from 'node:zlib'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { isDamaged } from '../../platform/files/storage-error.ts'
 
@@ -15,8 +17,15 @@ import { isDamaged } from '../../platform/files/storage-error.ts'
 const FILES = { current: 'index.db', next: 'index-next.db' } as const
 export type IndexName = keyof typeof FILES
 /** Raise it when the rows get another meaning: an index of another format is made anew. */
-const FORMAT = 4
+const FORMAT = 5
 const CACHE_KIB = 4_096
+
+/** Primes, so that each bit of a number counts. */
+const [PLACE_MODULUS, PART_MODULUS] = [251, 4_294_967_291]
+const NO_TERM = new Uint8Array()
+
+/** It must be made anew. */
+export class UnusableIndex extends Error {}
 
 /** How far the index reaches. */
 export interface Indexed {
@@ -66,10 +75,10 @@ export interface IndexFile {
 const TABLES = `
   CREATE TABLE IF NOT EXISTS indexed (
     only INTEGER PRIMARY KEY CHECK (only = 1), first INTEGER NOT NULL, height INTEGER NOT NULL, hash TEXT,
-    part INTEGER NOT NULL, size INTEGER NOT NULL, has_reached_tip INTEGER NOT NULL
+    part INTEGER NOT NULL, size INTEGER NOT NULL, has_reached_tip INTEGER NOT NULL, sum INTEGER NOT NULL
   ) STRICT;
   CREATE TABLE IF NOT EXISTS found (
-    part INTEGER NOT NULL, term BLOB NOT NULL, at INTEGER NOT NULL, PRIMARY KEY (part, term, at)
+    part INTEGER NOT NULL, term BLOB NOT NULL, at INTEGER NOT NULL, sum INTEGER NOT NULL, PRIMARY KEY (part, term, at)
   ) STRICT, WITHOUT ROWID;
   PRAGMA user_version = ${FORMAT};
 `
@@ -84,7 +93,7 @@ export function openIndexFile(folder: string, name: IndexName, pagesMax?: number
     const file = openAs(path, pagesMax)
     if (file !== null) return file
   } catch (error) {
-    if (!isDamaged(error)) throw error
+    if (!isDamaged(error) && !(error instanceof UnusableIndex)) throw error
   }
   deleteDatabase(path)
   return openAs(path, pagesMax)!
@@ -132,34 +141,47 @@ function openAs(path: string, pagesMax?: number): IndexFile | null {
 
 function fileOver(database: DatabaseSync): IndexFile {
   const select = database.prepare(
-    'SELECT first, height, hash, part, size, has_reached_tip AS hasReachedTip FROM indexed',
+    'SELECT first, height, hash, part, size, has_reached_tip AS hasReachedTip, sum FROM indexed',
   )
   const replace = database.prepare(
-    'REPLACE INTO indexed (only, first, height, hash, part, size, has_reached_tip) VALUES (1, ?, ?, ?, ?, ?, ?)',
+    'REPLACE INTO indexed (only, first, height, hash, part, size, has_reached_tip, sum) VALUES (1, ?, ?, ?, ?, ?, ?, ?)',
   )
-  const insert = database.prepare('INSERT OR IGNORE INTO found (part, term, at) VALUES (?, ?, ?)')
-  const newest = database.prepare('SELECT max(part) AS part FROM found WHERE part < ?')
+  const insert = database.prepare('INSERT OR IGNORE INTO found (part, term, at, sum) VALUES (?, ?, ?, ?)')
   const endsAt = database.prepare('SELECT min(part) AS part FROM found WHERE part > (SELECT min(part) FROM found)')
   const remove = database.prepare('DELETE FROM found WHERE part < ?')
+  const row = (where: string) =>
+    database.prepare(`SELECT part, term, at, sum FROM found WHERE ${where} LIMIT 1`, { returnArrays: true })
+  const above = row('(part, term) >= (?, ?) ORDER BY part, term, at')
+  const below = row('(part, term) < (?, ?) ORDER BY part DESC, term DESC, at DESC')
+  // A damaged place and the last row of the range sort first.
   const search = database.prepare(
-    'SELECT DISTINCT at FROM found WHERE part = ? AND term >= ? AND term < ? AND at < ? ORDER BY at DESC LIMIT ?',
+    `SELECT DISTINCT CASE
+       WHEN at % ${PLACE_MODULUS} <> sum % 256 THEN 'wrong' WHEN at = :lastAt AND term = :lastTerm THEN 'last' WHEN at < :before THEN at
+     END AS place FROM found WHERE part = :part AND term >= :first AND term < :end ORDER BY place DESC LIMIT :limit + 1`,
   )
   const space = database.prepare(
     'SELECT page_count * page_size AS bytes, freelist_count * page_size AS unused FROM pragma_page_count, pragma_freelist_count, pragma_page_size',
   )
-  const stored = select.get() as Indexed | undefined
+  /** HI3: the last row before this term. A damaged row that misleads SQLite's binary search ends up beside its result, so both sides are checked. */
+  function rowBefore(part: number, term: Uint8Array): Row | undefined {
+    checked(above.get(part, term))
+    return checked(below.get(part, term))
+  }
+  const stored = select.get() as (Indexed & { readonly sum: number }) | undefined
+  if (stored !== undefined && stored.sum !== reachSum(stored)) throw new UnusableIndex('it is damaged')
   return {
     indexed: stored === undefined ? null : { ...stored, hasReachedTip: Boolean(stored.hasReachedTip) },
     add(part, rows) {
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
-      for (const { term, at } of rows) insert.run(part, term, at)
+      for (const { term, at } of rows) insert.run(part, term, at, rowSum(part, term, at))
     },
-    commit({ first, height, hash, part, size, hasReachedTip }) {
+    commit(indexed) {
+      const { first, height, hash, part, size, hasReachedTip } = indexed
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
-      replace.run(first, height, hash, part, size, Number(hasReachedTip))
+      replace.run(first, height, hash, part, size, Number(hasReachedTip), reachSum(indexed))
       database.exec('COMMIT')
     },
-    partBefore: (at) => (newest.get(at)?.part ?? null) as number | null,
+    partBefore: (at) => rowBefore(at, NO_TERM)?.[0] ?? null,
     dropPartBefore(at) {
       const end = (endsAt.get()?.part ?? null) as number | null
       if (end === null || end > at) return false
@@ -167,9 +189,37 @@ function fileOver(database: DatabaseSync): IndexFile {
       remove.run(end)
       return true
     },
-    find: (part, { first, end, before }, limit) =>
-      search.all(part, first, end, before, limit).map(({ at }) => Number(at)),
+    find(part, { first, end, before }, limit) {
+      const [ofPart, lastTerm = NO_TERM, lastAt = 0] = rowBefore(part, end) ?? []
+      if (ofPart !== part || Buffer.compare(lastTerm, first) < 0) return []
+      rowBefore(part, first)
+      const [mark, ...places] = search
+        .all({ part, first, end, before, limit, lastTerm, lastAt })
+        .map(({ place }) => place)
+      // A damaged term ends the scan before the last row.
+      if (mark !== 'last') throw new UnusableIndex('it is damaged')
+      const all = new Set([...places, lastAt].filter((at): at is number => typeof at === 'number' && at < before))
+      return [...all].sort((a, b) => b - a).slice(0, limit)
+    },
     space: () => space.get() as ReturnType<IndexFile['space']>,
     close: () => database.close(),
   }
+}
+
+type Row = readonly [part: number, term: Uint8Array, at: number, sum: number]
+
+function checked(row: unknown): Row | undefined {
+  if (row === undefined) return undefined
+  const [part, term, at, sum] = row as Row
+  if (!(term instanceof Uint8Array) || sum !== rowSum(part, term, at)) throw new UnusableIndex('it is damaged')
+  return row as Row
+}
+
+/** 23 bits, which SQLite stores in three bytes. The lowest byte checks the place, in a way that a query can repeat for each row. */
+function rowSum(part: number, term: Uint8Array, at: number): number {
+  return (crc32(term, (part % PART_MODULUS) >>> 0) >>> 17) * 256 + (at % PLACE_MODULUS)
+}
+
+function reachSum({ first, height, hash, part, size }: Indexed): number {
+  return crc32(`${[first, height, hash, part, size]}`)
 }

@@ -12,7 +12,8 @@ import { decimalsFrom } from './input.ts'
 import { actionsIn, proposedIn } from './line-digest.ts'
 import { Listed } from './listed.ts'
 import { PaymentChecks } from './payment-checks.ts'
-import { type LineContent, readLine } from './prepare-line.ts'
+import { planOf } from './plan.ts'
+import type { LineContent } from './prepare-line.ts'
 import type { ReadingOptions } from './reading-options.ts'
 
 const SHOWN = 3
@@ -36,7 +37,7 @@ export interface Findings {
   last: Sample | null
   readonly wrong: Listed<Wrong>
   readonly leftOut: Listed<{ readonly line: number; readonly what: string }>
-  doubts: number
+  readonly doubts: number
   /** How many records are written with a sealed value, and how many in all. */
   readonly records: { sealed: number; all: number }
   readonly sums: PaymentChecks['sums']
@@ -64,28 +65,21 @@ export async function examine(
   }
   const answers = await client?.health().catch(() => null)
   const checks = new PaymentChecks(options, input, answers ? client : null)
-  const found: Findings = {
+  const found: Omit<Findings, 'doubts'> = {
     survey,
     lines: 0,
     first: [],
     last: null,
     wrong: new Listed(LISTED_MAX),
     leftOut: new Listed(LISTED_MAX),
-    doubts: 0,
     records: { sealed: 0, all: 0 },
     sums: checks.sums,
     decimals,
   }
   const repeats = new Repeats(survey)
-  for await (const line of readLines(file, input)) {
-    found.lines += 1
-    if (line.doubt !== undefined) found.doubts += 1
-    const content = readLine(line)
-    checks.take(line, content)
-    if (!content.ok) {
-      found.wrong.add({ line, why: content.why })
-      continue
-    }
+  const { doubted } = await planOf(readLines(file, input), null, checks, (line, content) => {
+    if (content !== null) found.lines += 1
+    if (content?.ok !== true) return found.wrong.add({ line, why: content?.why ?? line.wrong! })
     const sample = { line, content: content.value }
     if (found.first.length < SHOWN) found.first.push(sample)
     else found.last = sample
@@ -103,13 +97,9 @@ export async function examine(
       )
         survey.note('no node was asked for the decimals of the asset, or none answered: --url names one', line.number)
     }
-  }
+  })
   for (const { asset } of found.sums.values()) if (asset !== null) await input.decimalsOf?.(asset)
-  for (const line of await checks.refusedAtEnd()) {
-    found.doubts += 1
-    found.wrong.add({ line, why: line.wrong! })
-  }
-  return found
+  return { ...found, doubts: doubted.count }
 }
 
 /** A preview works without a network, also when `--url` names one. */

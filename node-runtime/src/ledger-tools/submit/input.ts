@@ -1,9 +1,9 @@
 /** How `submit` reads its file, and the check of the whole file before anything is sent (CLI14). */
 
 import { hash } from 'node:crypto'
-import { Readable } from 'node:stream'
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { assetName, readerNames } from '../../client/action-fields.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { nullFor } from '../../client/proof-source.ts'
@@ -18,6 +18,8 @@ import { type Plan, planOf } from './plan.ts'
 import type { ReadingOptions } from './reading-options.ts'
 
 const LEFT_OUT_TOLD = 20
+/** What a line takes in memory beside its text. */
+const LINE_BYTES = 200
 
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
 export function inputOf(options: ReadingOptions): InputOptions {
@@ -74,7 +76,7 @@ export async function checkFile(
   const checks = new PaymentChecks(options, input, client)
   const isPipe = await isStream(file)
   async function* ahead() {
-    if (isPipe) kept ??= await Readable.from(readLines(file, input)).toArray()
+    if (isPipe) kept ??= await inMemory(readLines(file, input))
     yield* kept ?? readLines(file, input)
   }
   async function* lines(signal: AbortSignal) {
@@ -88,6 +90,24 @@ export async function checkFile(
   throw new ListingError('BAD_REQUEST', [`${file} is in doubt, so nothing was sent:`, ...told], {
     remedy: 'correct the file or the mapping; --preview shows what would be signed',
   })
+}
+
+async function inMemory(lines: AsyncIterable<InputLine>): Promise<readonly InputLine[]> {
+  const kept: InputLine[] = []
+  let bytes = 0
+  for await (const line of lines) {
+    kept.push(line)
+    bytes += line.text.length + LINE_BYTES
+    if (bytes > LIMITS.pipeBytes)
+      throw new BatonError(
+        'BAD_REQUEST',
+        `the input must be checked as a whole, and is too long for a pipe at ${nameOf(line)}: nothing was sent`,
+        {
+          remedy: 'save it as a file, and submit that',
+        },
+      )
+  }
+  return kept
 }
 
 /** Asks once for each asset, so that every reading of a file gives the same actions. Declared decimals never change. */

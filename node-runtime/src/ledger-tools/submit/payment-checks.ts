@@ -35,7 +35,7 @@ export class PaymentChecks {
   /** Receivers without a checksum. Null: it needs no question any more. */
   readonly #receivers = new Map<string, { readonly line: InputLine; readonly action: Receiving } | null>()
   #unasked: string[] = []
-  #unreferenced: { readonly first: InputLine; count: number } | null = null
+  #unreferenced: { readonly first: InputLine; readonly mints: boolean; count: number } | null = null
   #last: { readonly line: InputLine; readonly content: Result<LineContent> } | null = null
   #firstWrong: string | null = null
   #lines = 0
@@ -66,16 +66,16 @@ export class PaymentChecks {
     // The ledger executes a transfer once by its sequence number.
     const isOnce = actions.some((action) => hasReference(action) || action.kind === 'transfer')
     if (isOnce || this.#options.references === false || !actions.some(isPayment)) return
-    this.#unreferenced ??= { first: line, count: 0 }
+    this.#unreferenced ??= { first: line, mints: actions.some(({ kind }) => kind === 'mint'), count: 0 }
     this.#unreferenced.count += 1
   }
 
   /** The lines so far that must not be sent. @throws BatonError as `client.query` */
   async refused(): Promise<readonly InputLine[]> {
     if (this.#unreferenced !== null) {
-      const { first, count } = this.#unreferenced
+      const { first, mints, count } = this.#unreferenced
       const which = count === 1 ? 'the payment has' : `it and ${formatCount(count - 1)} more payments have`
-      const wrong = `${which} no reference, so the ledger cannot tell a repeat: ${first.text.includes('"mint"') ? 'mint can have none, so give --no-references' : 'add "reference", such as the number of the invoice (or --no-references, as before version 3 of the ledger rules)'}`
+      const wrong = `${which} no reference, so the ledger cannot tell a repeat: ${mints ? 'mint can have none, so give --no-references' : 'add "reference", such as the number of the invoice (or --no-references, as before version 3 of the ledger rules)'}`
       return [{ ...first, wrong, isNeeded: true }]
     }
     const asked = this.#unasked.splice(0).flatMap((key) => this.#receivers.get(key) ?? [])
@@ -96,7 +96,7 @@ export class PaymentChecks {
   }
 
   /** The same after the last line, with what only the whole input shows. @param duplicates lines that repeat a payment with its reference */
-  async refusedAtEnd(duplicates: readonly number[] = []): Promise<readonly InputLine[]> {
+  async refusedAtEnd(duplicates: readonly number[]): Promise<readonly InputLine[]> {
     const { line = { number: 1, item: null, order: 1, text: '' }, content } = this.#last ?? {}
     const found = [...(await this.refused())]
     const payments = [...this.sums.values()].reduce((sum, { count }) => sum + count, 0)
@@ -149,7 +149,7 @@ export class PaymentChecks {
 
 /** A member has admitted the key or owns it, or the key holds something. */
 async function hasMet(client: Pick<BatonClient, 'query'>, action: Receiving): Promise<boolean> {
-  // Another application, or an older node, may not know a query.
+  // Another application may not know a query.
   const value = async (path: string) => (await client.query(path).catch(nullFor('BAD_REQUEST', 'NOT_FOUND')))?.value
   const { to } = action
   if (Object(await value(`key/${to}`)).length > 0) return true

@@ -1,6 +1,7 @@
 /** What a file asks for, read before anything is sent. */
 
 import type { PublicKey } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
 import { isToSeal, sealsIn } from '../../client/action.ts'
 import type { InputLine } from '../input/input-line.ts'
 import { shortDigest } from '../input/table/key-doubts.ts'
@@ -8,7 +9,7 @@ import { Counts } from './counts.ts'
 import { actionsIn, digestOf, isPayment, plainReferences, proposedIn, withoutReferences } from './line-digest.ts'
 import { Listed } from './listed.ts'
 import type { PaymentChecks } from './payment-checks.ts'
-import { readLine } from './prepare-line.ts'
+import { type LineContent, readLine } from './prepare-line.ts'
 
 /** A payment with a reference. Numbers take less memory than texts. */
 export interface Spelling {
@@ -43,10 +44,12 @@ export interface Plan {
   readonly unsigned: InputLine | null
 }
 
+/** @param onLine gets each line, and then again each that is refused for what only the whole input shows */
 export async function planOf(
   input: AsyncIterable<InputLine>,
   signer: PublicKey | null,
   checks: PaymentChecks,
+  onLine?: (line: InputLine, content: Result<LineContent> | null) => void,
 ): Promise<Plan> {
   const [lines, payments, referenced] = [new Counts(), new Counts(), new Counts()]
   const sequences = new Map<string, number>()
@@ -62,6 +65,7 @@ export async function planOf(
     if (line.doubt !== undefined) doubted.add(line)
     const content = readLine(line)
     checks.take(line, content)
+    onLine?.(line, content)
     if (!content.ok) continue
     const digest = digestOf(content.value, signer)
     lines.add(digest)
@@ -82,6 +86,9 @@ export async function planOf(
     }
     if (first?.kind === 'transfer') sequences.set(digest, Math.max(first.sequence, sequences.get(digest) ?? 0))
   }
-  for (const line of await checks.refusedAtEnd(duplicates)) doubted.add(line)
+  for (const line of await checks.refusedAtEnd(duplicates)) {
+    doubted.add(line)
+    onLine?.(line, null)
+  }
   return { total, doubted, plain, lines, payments, referenced, spellings, duplicates, sequences, readers, unsigned }
 }

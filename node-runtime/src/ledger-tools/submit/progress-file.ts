@@ -1,4 +1,5 @@
 /** Finds, locks and begins the progress file of a submission. */
+
 import { randomBytes } from 'node:crypto'
 import { existsSync, realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -7,8 +8,9 @@ import type { PublicKey } from '@baton/shared/base/ids'
 import type { ChainFacts } from '../../client/chain-facts.ts'
 import { lockFile } from '../../platform/files/folder-lock.ts'
 import { replaceFile } from '../../setup/identity/durable-file.ts'
+import { wholeLines } from './flushed-file.ts'
 import { Progress, unwritable } from './progress.ts'
-import { asLine, EARLIER_FORMAT, type Entry, FORMAT, type Header, readHeader } from './progress-entries.ts'
+import { asLine, EARLIER_FORMAT, type Entry, FORMAT, type Header, readEntry, readHeader } from './progress-entries.ts'
 
 /** Who submits, and to which network. The same lines with another key or to another network are another submission. */
 export interface Submitter extends Pick<ChainFacts, 'network' | 'genesis'> {
@@ -72,6 +74,13 @@ export class ProgressFile {
   get isBegun(): boolean {
     const header = readHeader(this.path)
     return header !== null && otherIn(header, this.#submitter) === null
+  }
+
+  /** Whether a run has sealed the records. It also answers for a file that is damaged, or another submitter's. */
+  get isSealed(): boolean {
+    if (existsSync(this.path))
+      for (const text of wholeLines(this.path)) if ('sealed' in (readEntry(text) ?? {})) return true
+    return false
   }
 
   /** Replaces the file in one step. */

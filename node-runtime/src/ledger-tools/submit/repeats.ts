@@ -49,7 +49,7 @@ export async function signersOf(
   return [signer, ...((await builtIn<Guarded>(client, `guardian/${signer}`))?.earlier ?? [])]
 }
 
-/** Null also where an older node or another application does not know the query. */
+/** Null also where another application does not know the query. */
 async function builtIn<Value>(client: Pick<BatonClient, 'query'>, path: string): Promise<Value | null> {
   return ((await client.query(path).catch(nullFor('BAD_REQUEST')))?.value ?? null) as Value | null
 }
@@ -116,9 +116,11 @@ export async function claimPayments(claiming: Claiming): Promise<PaidFiles | nul
   const folder = stateFolder()
   const why = whyUnwritable(folder)
   if (why !== null) {
-    const what = `a copy of this file would not be recognized, because ${folder} cannot be written: ${why}`
-    if (plan.payments.total > 0)
-      await terminal.confirm(what, 'set XDG_STATE_HOME, or give the payments references. To pay anyway, add --yes')
+    const what = `a repeat of a payment without a reference would not be recognized, because ${folder} cannot be written: ${why}`
+    // The ledger cannot tell a repeat of a payment that has no reference, or had none when it was made.
+    const sent = progress?.taken()
+    if (plan.payments.total > 0 || [...plan.referenced.digests()].some((bare) => sent?.of(bare)))
+      await terminal.confirm(what, 'set XDG_STATE_HOME. To pay anyway, add --yes')
     return null
   }
   const paid = new PaidFiles(folder, submission, paymentsOf(claiming), spellingsOf(claiming))

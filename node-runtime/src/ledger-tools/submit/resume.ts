@@ -108,8 +108,7 @@ interface Begun {
 async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
   const { file, client, plan, terminal } = resuming
   const progress = await withoutGivenUp(await open(resuming, locked), resuming)
-  if (progress.isSealed && !resuming.isSealed && plan?.plain.length !== 0)
-    throw notSealed(`${progress.file} shows that the records of ${file} were sealed`)
+  keepSealed(progress, resuming)
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
   await confirmChanged({ plan, terminal, canExecute }, progress, resuming.reading ?? null)
@@ -122,7 +121,9 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
 async function restart(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
   const { file, options, client, plan, terminal } = resuming
   const run = newRun()
-  const begin = async () => withoutGivenUp(await locked.begin(run), resuming)
+  const wasSealed = locked.isSealed
+  keepSealed({ isSealed: wasSealed, file: locked.path }, resuming)
+  const begin = async () => withoutGivenUp(await locked.begin(run, wasSealed ? [{ sealed: true }] : []), resuming)
   if (plan === null) return { progress: await begin(), paid: null }
   const checking = { plan, terminal, canExecute: await executableIn(plan, client, submitter.signer) }
   const mayRepeat = plan.payments.total > 0 && locked.isBegun
@@ -132,6 +133,11 @@ async function restart(resuming: Resuming, locked: ProgressFile, submitter: Subm
   const submission = { ...submitter, run, file: resolve(file), progress: locked.path }
   const paid = await claimPayments({ ...checking, submission, progress: null, signers })
   return { progress: await begin(), paid }
+}
+
+function keepSealed(progress: Pick<Progress, 'isSealed' | 'file'>, { isSealed, plan, file }: Resuming): void {
+  if (progress.isSealed && !isSealed && plan?.plain.length !== 0)
+    throw notSealed(`${progress.file} shows that the records of ${file} were sealed`)
 }
 
 async function open({ client, pair, lines }: Resuming, locked: ProgressFile): Promise<Progress> {

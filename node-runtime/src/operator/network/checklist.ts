@@ -46,6 +46,10 @@ export async function checklist(sources: Sources, { authorityUrl }: SourcesOptio
       ? problemsOf(answer.health).map(({ code }) => `${node}: ${code}`)
       : `${node} runs ${answer.status.version}, which cannot tell what is open`
   })
+  const unreached = statuses.flatMap(({ peers }) => peers.unreached ?? []).map(({ node }) => node)
+  for (const name of new Set(unreached))
+    if (!nodes.some(({ node }) => node === name))
+      faults.push(`${name}: its peers do not reach it, and it was not asked`)
   const gaps = gapsIn(statuses)
   const open = gaps.map(({ code, why, fix, nodes }) => ({
     what: code,

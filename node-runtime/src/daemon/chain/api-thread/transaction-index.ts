@@ -33,6 +33,7 @@ import {
   type IndexFile,
   type IndexName,
   openIndexFile,
+  UnusableIndex,
 } from '../../store/index-file.ts'
 import { numberOf, placeOf, rangesOf, termsOf } from './index-terms.ts'
 
@@ -88,8 +89,6 @@ const EMPTY = { height: 0 as Height, hash: null, part: 0, size: 0, hasReachedTip
 const JOURNAL_PART = 1 / 4
 /** An index is made anew for its space only if that frees this part of it, so that it does not happen after each dropped block. */
 const SPARE_PART = 1 / 4
-
-class UnusableIndex extends Error {}
 
 export class TransactionIndex {
   readonly #ports: TransactionIndexPorts

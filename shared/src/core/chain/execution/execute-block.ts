@@ -16,9 +16,8 @@ import { decodeReceipt, encodeReceipt } from '../codec/receipt.ts'
 import { chainInvariants } from '../invariants.ts'
 import { encodeChangeProof, writeChangeProof } from '../proofs/change-proof.ts'
 import type { RowReader } from '../state/branch.ts'
-import { valueHashIn } from '../state/bucket.ts'
-import { checkEntry, checkedRows } from '../state/checked-state.ts'
-import { changingState, findBucket, hashKey, openedAt, stateRoot } from '../state/state-tree.ts'
+import { checkedRows, checkInTree } from '../state/checked-state.ts'
+import { changingState, openedAt, stateRoot } from '../state/state-tree.ts'
 import { writeRoots, writeTokens } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
@@ -182,8 +181,7 @@ function* checkReads(
 ): LongWork<void> {
   for (const [key, value] of reads) {
     if (value === null || changes.has(key)) continue
-    const keyHash = hashKey(hash, key)
-    checkEntry(hash, key, value, valueHashIn(findBucket(tree, rows, keyHash).leaves, keyHash))
+    checkInTree(hash, tree, rows, key, value)
     yield
   }
 }

@@ -34,6 +34,18 @@ export function checkEntry(hash: HashFunction, key: string, value: Uint8Array | 
   throw damagedState(`the entry ${JSON.stringify(key)}`)
 }
 
+/** @param rows from `checkedRows` @throws BatonError STORAGE_DAMAGED */
+export function checkInTree(
+  hash: HashFunction,
+  tree: StateTree,
+  rows: RowReader,
+  key: string,
+  value: Uint8Array | null,
+): void {
+  const keyHash = hashKey(hash, key)
+  checkEntry(hash, key, value, valueHashIn(findBucket(tree, rows, keyHash).leaves, keyHash))
+}
+
 /** Reads throw STORAGE_DAMAGED. */
 export function checkedState(
   hash: HashFunction,
@@ -43,8 +55,8 @@ export function checkedState(
   const rows = checkedRows(hash, reader)
   return {
     stateValue(key) {
-      const [value, keyHash] = [reader.stateValue(key), hashKey(hash, key)]
-      checkEntry(hash, key, value, valueHashIn(findBucket(tree, rows, keyHash).leaves, keyHash))
+      const value = reader.stateValue(key)
+      checkInTree(hash, tree, rows, key, value)
       return value
     },
   }

@@ -26,10 +26,10 @@ export function selfRepair(
   const { differing } = results
   if (differing?.ofResultSince === undefined) return 'no'
   if (election.own === null || !couldFollowAgain(state) || !hearsMaster(election, now)) return 'no'
-  if (wallClock - repairedAt() < ONCE_IN_MS) return 'no'
   const masterHeight = election.peers.get(election.own.node)?.heartbeat?.height ?? 0
   // The node's own hashes show that its disk is at fault, and no program. It needs a later state, and a block that certifies it.
   if (results.damage !== null) return masterHeight > differing.at ? 'now' : 'soon'
+  if (wallClock - repairedAt() < ONCE_IN_MS) return 'no'
   // A member adopts no result that none of its own nodes has computed.
   if (masterHeight < differing.at) return 'no'
   // Alone, a member's certificate is only the word of its master.

@@ -3,8 +3,9 @@
  * what needs the damaged entry. If a decided block needs that entry, it executes no further block.
  */
 
-import type { Height, NodeId } from '../../../base/ids.ts'
-import { hearsMaster, isUnheard } from '../../mastership/election/detection.ts'
+import type { Height } from '../../../base/ids.ts'
+import { successor } from '../../mastership/election/candidates.ts'
+import { hearsMaster } from '../../mastership/election/detection.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { markResync } from '../log/resync.ts'
 import { noteDiffering } from '../results/results.ts'
@@ -16,9 +17,7 @@ export function tendDamage(step: CurrentStep): void {
   const { now } = step.context
   if (results.damage === null || results.differing !== null) return
   if (election.role.kind === 'master') {
-    const canLead = (node: NodeId) =>
-      election.peers.get(node)?.heartbeat?.electable === true && !isUnheard(election, node, now)
-    if (election.view?.syncSet.some(canLead))
+    if (successor({ state: election, ...step.context }, null).node !== null)
       runElection(step, { kind: 'resign', to: null, leaving: false, why: 'its stored state is damaged' })
   } else if (
     election.role.kind === 'follower' &&
