@@ -23,7 +23,7 @@ import { buildVerifier } from './build-verifier.ts'
 import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts, manifestsOf } from './components.ts'
 import { LIBRARY_ENTRIES, writeLibraryBundles } from './library-bundles.ts'
-import { forwardingPages, packagedPage } from './package-readme.ts'
+import { packagedPage } from './package-readme.ts'
 import { COMMON, withoutZodLocales, writeSplitBundles, writeWholeBundles } from './program-bundles.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
@@ -130,7 +130,6 @@ function copyManual(): void {
   for (const file of COPIED) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
   for (const page of globSync(['*.md', '{docs,shared}/**/*.md'], { cwd: PACKAGE }))
     writeFileSync(join(PACKAGE, page), packagedPage(page, readFileSync(join(PACKAGE, page), 'utf8')))
-  for (const { path, text } of forwardingPages()) writeFileSync(join(PACKAGE, path), text)
 }
 
 if (import.meta.main) {

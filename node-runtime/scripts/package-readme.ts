@@ -13,13 +13,3 @@ export function packageReadme(readme: string): string {
 export function packagedPage(path: string, text: string): string {
   return (path === 'README.md' ? packageReadme(text) : text).replace(/(\]\((?:\.\.\/)*)node-runtime\//g, '$1')
 }
-
-/** Nodes of earlier releases name pages by their old paths. A package has a page at each, with its lines of `docs/moved.md`. */
-export function forwardingPages(): { path: string; text: string }[] {
-  const moved = readFileSync(join(import.meta.dirname, '../../docs/moved.md'), 'utf8')
-  const lines = moved.matchAll(/^- \[([\w-]+\.md)(?:#([\w-]+))?\]\((.+)\)$/gm)
-  return [...Map.groupBy(lines, ([, file]) => file)].map(([file, own]) => ({
-    path: `docs/${file}`,
-    text: own.map(([, , anchor, to]) => `# ${anchor ?? file}\n\nThis has moved to [${to}](${to}).\n`).join('\n'),
-  }))
-}

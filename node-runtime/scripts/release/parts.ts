@@ -14,7 +14,7 @@ import {
   sha256Of,
   standardText,
 } from '../components.ts'
-import { forwardingPages, packagedPage } from '../package-readme.ts'
+import { packagedPage } from '../package-readme.ts'
 import { type Build, below, type Entry, filesIn } from './files.ts'
 import { inlinedInMiniflare, inlinedInNode } from './inlined.ts'
 import * as inputs from './inputs.ts'
@@ -109,7 +109,7 @@ function trackedFiles(): Entry[] {
     const content = path.endsWith('.md') ? { text: packagedPage(path, readFileSync(from, 'utf8')) } : { from }
     return { path, isProgram: line.startsWith('100755'), ...content }
   })
-  return [...files, ...forwardingPages()]
+  return files
 }
 
 function withVerifier(program: Part, arch: inputs.Architecture): Part {

@@ -131,7 +131,7 @@ function* withRoom<Result>(open: ApiPorts['open'], source: string, steps: LongWo
   return yield* steps
 }
 
-/** Programs of earlier versions expect NOT_FOUND for a transaction that is in no block yet, so its `state` is in the details. */
+/** A transaction that is in no block yet is NOT_FOUND, with its `state` in the details. */
 async function transactionAnswer({ mainThread, chain, source, read }: Reading, { id }: { id: Hash }): Promise<Answer> {
   function* proven(): LongWork<Answer | null> {
     const found = yield* chain.transaction(id)

@@ -30,7 +30,7 @@ import type { Copy } from '@baton/shared/core/chain/retention/inventory'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
 import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
-import type { HealthReason, PublishedCause } from '@baton/shared/formats/health'
+import type { HealthReason } from '@baton/shared/formats/health'
 import type { Change, ExecutedChange, Motion } from '@baton/shared/formats/members/change'
 import type { MemberSet } from '@baton/shared/formats/members/member-list'
 import type { Needed } from '@baton/shared/formats/members/signers'
@@ -103,13 +103,7 @@ export type Search =
   | { readonly account: PublicKey }
   | { readonly key: string }
   | { readonly writers: string }
-  | LaterSearches[keyof LaterSearches]
-
-/** Not in the published union, as `LaterActions`. A typed program uses `byEvent`. */
-interface LaterSearches {
-  /** @internal */
-  readonly event: { readonly event: string }
-}
+  | { readonly event: string }
 
 /** The place of a transaction in the chain. */
 export interface Place {
@@ -225,44 +219,41 @@ export interface NodeStatus {
   readonly syncSet: readonly NodeId[]
   readonly height: Height
   readonly blockHash: Hash | null
-  /** Missing in answers of older versions. */
-  readonly chain?: ChainProgress
-  /** The node serves the blocks from `first` on, except the damaged ones. Missing in answers of older versions, like `stuck`. */
-  readonly blocks?: { readonly first: Height; readonly damaged: readonly Height[] }
+  readonly chain: ChainProgress
+  /** The node serves the blocks from `first` on, except the damaged ones. */
+  readonly blocks: { readonly first: Height; readonly damaged: readonly Height[] }
   readonly history?: HistoryStatus
   /** RT11: its log and folders, where they have or may have blocks after its last one. */
   readonly laterCopies?: readonly Copy[]
-  /** The alerts that background work will raise unless it succeeds soon. Missing before 0.6.0. */
-  readonly pendingAlerts?: readonly string[]
+  /** The alerts that background work will raise unless it succeeds soon. */
+  readonly pendingAlerts: readonly string[]
   /** ID14: what is still open before going live. Missing on a node that only its own host reaches. */
   readonly gaps?: readonly { readonly code: string; readonly why: string; readonly fix: string }[] | undefined
   /** Background work that cannot go on (HI1). */
-  readonly stuck?: readonly { readonly work: string; readonly forMs: number; readonly why: string }[]
+  readonly stuck: readonly { readonly work: string; readonly forMs: number; readonly why: string }[]
   readonly resultHash: Hash | null
-  /** Hash of the genesis document, which transactions of format 2 name. Missing in answers of older versions, like `rules`. */
-  readonly genesis?: Hash
-  readonly rules?: RulesStatus
-  /** Missing in answers of older versions. */
-  readonly application?: ApplicationStatus
+  /** Hash of the genesis document, which transactions of format 2 name. */
+  readonly genesis: Hash
+  readonly rules: RulesStatus
+  readonly application: ApplicationStatus
   /** LE55: while a chain with a module has stalled: for each transaction of the last block, its id and a digest of its receipt and writes. */
   readonly outcomes?: readonly string[] | undefined
-  /** PO6: the newest policy of its cluster that this node has. Missing in answers of older versions, which take no change. */
-  readonly policy?: { readonly number: number } & ClusterPolicy
-  /** Missing in answers of older versions. */
-  readonly members?: MembersStatus
+  /** PO6: the newest policy of its cluster that this node has. */
+  readonly policy: { readonly number: number } & ClusterPolicy
+  readonly members: MembersStatus
   readonly durableIndex: number
   readonly heldIndex: number
-  /** RG2: since its start, this node has led or got the log of its master. Missing in answers of older versions. */
-  readonly current?: boolean
+  /** RG2: since its start, this node has led or got the log of its master. */
+  readonly current: boolean
   readonly electable: boolean
-  /** The engine of this node, and whether its cluster votes in the engine's chain (SG8). Missing without an engine, and in answers of older versions. */
+  /** The engine of this node, and whether its cluster votes in the engine's chain (SG8). Missing without an engine. */
   readonly engine?: EngineReport | undefined
   readonly voting?: Voting | undefined
   readonly stalled: boolean
   readonly resync: string | null
   /** Why this node is barred from election (RG9); null when it is not. */
   readonly quarantine: QuarantineView | null
-  /** Of the nodes of this cluster (PL2, PL4). Missing while its arbiter counts none, and in answers of older versions. */
+  /** Of the nodes of this cluster (PL2, PL4). Missing while it has no view of the registry. */
   readonly errors?: readonly NodeErrors[] | undefined
   readonly failures?: readonly Failure[] | undefined
   /** `site`: where the control plane runs, if it has said so since this node started. */
@@ -273,32 +264,32 @@ export interface NodeStatus {
   }
   /** The arbiter of the cluster: the authority (`edge`) or a majority of arbiter nodes (MJ1). A failover waits while it is out of reach. */
   readonly arbiter: { readonly kind: 'edge' | 'majority'; readonly inReach: boolean }
-  /** `programs`: number of linked peers by program version. `unknown`: an old program that does not send its version. */
+  /** `programs`: number of linked peers by program version. */
   readonly peers: {
     readonly connected: number
     readonly configured: number
     readonly programs: Readonly<Record<string, number>>
-    /** The peers without a link, or with one that has fallen silent. Missing in answers of older versions, like `roundTrips`. */
-    readonly unreached?: readonly ({ readonly node: NodeId; readonly site: SiteId | null } & Partial<MissingLink>)[]
+    /** The peers without a link, or with one that has fallen silent. */
+    readonly unreached: readonly ({ readonly node: NodeId; readonly site: SiteId | null } & Partial<MissingLink>)[]
   }
-  /** RL7. Missing in answers of older versions. */
-  readonly links?: RelayReport
-  readonly roundTrips?: RoundTrips
+  /** RL7. */
+  readonly links: RelayReport
+  readonly roundTrips: RoundTrips
   /** What the control plane says. Missing if this node misses too little to ask, or has got no answer. */
   readonly split?: Split | null | undefined
-  /** The votes of each member. Missing in answers of older versions. */
-  readonly lastDay?: AvailabilityTotals
+  /** The votes of each member. */
+  readonly lastDay: AvailabilityTotals
   readonly mempool: number
-  /** The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`. Missing in answers of older versions. */
-  readonly verifier?: string
+  /** The library that verifies signatures: `curve25519-dalek`, `libsodium` or `OpenSSL`. */
+  readonly verifier: string
   readonly uptimeMs: number
   /** RC5: the last block that each has kept, and the time of the block after it. Missing: none. */
   readonly continuations?: readonly { readonly height: number; readonly time: number }[] | undefined
   readonly residentBytes: number
-  /** LM7. Missing in answers of older versions. */
-  readonly disk?: DiskStatus
-  /** LM6. Missing in answers of older versions. */
-  readonly memory?: { readonly budgetBytes: number; readonly source: 'setting' | 'container' | 'default' }
+  /** LM7. */
+  readonly disk: DiskStatus
+  /** LM6. */
+  readonly memory: { readonly budgetBytes: number; readonly source: 'setting' | 'container' | 'default' }
 }
 
 /** The disk of the data folder. Null: not known. */
@@ -317,9 +308,8 @@ export interface DiskStatus {
 /** `/health`: `reasons` is empty exactly when healthy. A warning needs an operator, but the node can still serve clients. */
 export interface Health {
   readonly healthy: boolean
-  readonly reasons: readonly HealthReason<PublishedCause>[]
-  /** Missing in answers of older versions. */
-  readonly warnings?: Health['reasons']
+  readonly reasons: readonly HealthReason[]
+  readonly warnings: Health['reasons']
   /** As in `NodeStatus`. */
   readonly voting?: Voting | undefined
 }
@@ -338,8 +328,8 @@ export interface CanStopAnswer {
   /** It is master, or hears its master. */
   readonly linked: boolean
   readonly canStop: boolean
-  /** The codes in its `/health`. Missing before 0.5.0. */
-  readonly alerts?: readonly string[]
+  /** The codes in its `/health`. */
+  readonly alerts: readonly string[]
   /** As in the status. */
   readonly pendingAlerts?: readonly string[]
   readonly why: string | null
@@ -351,8 +341,8 @@ export interface KnownNode {
   readonly node: NodeId
   /** `host:port`. */
   readonly apiAddress: string
-  /** Whether the answering node hears it on a link now, or is this node itself. Missing in answers of older versions. */
-  readonly linked?: boolean
+  /** Whether the answering node hears it on a link now, or is this node itself. */
+  readonly linked: boolean
   /** The highest height that it is known to have; missing while unknown. */
   readonly height?: number
   /** The code of the error with which it has ended, if it could say so; missing while it runs. */

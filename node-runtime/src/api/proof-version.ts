@@ -6,7 +6,7 @@ import { versionOf } from '@baton/shared/core/chain/proofs/state-proof'
 /** The newest version of proofs that a reader knows. `unnamed`: it has named none, and need not want a proof. */
 export type KnownProofs = number | 'unnamed'
 
-/** @throws BatonError PROTOCOL_VERSION, a code that every released client knows and does not retry */
+/** @throws BatonError PROTOCOL_VERSION, which no client retries */
 export function answerFor(known: KnownProofs, answer: QueryAnswer): QueryAnswer & { readonly unproven?: string } {
   const { proof, reads, ...rest } = answer
   const needed = versionOf([...(proof ? [proof] : []), ...(reads?.entries ?? [])])
@@ -16,7 +16,7 @@ export function answerFor(known: KnownProofs, answer: QueryAnswer): QueryAnswer 
     return { ...rest, proof: null, unproven: `${why}: upgrade your verifier, and ask with proofVersion=${needed}` }
   }
   throw new BatonError('PROTOCOL_VERSION', `upgrade this client: ${why}, and the client knows only version ${known}`, {
-    remedy: `upgrade the client library or the command to Baton 0.4.0 or later; over HTTP, ask with proofVersion=${needed}`,
+    remedy: `upgrade the client library or the command; over HTTP, ask with proofVersion=${needed}`,
     details: { proofVersion: needed },
   })
 }

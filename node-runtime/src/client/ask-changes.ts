@@ -11,18 +11,16 @@ import { peekToken } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
 import * as z from 'zod'
 import { readSaid } from '../api/open-header.ts'
-import { nullFor } from './proof-source.ts'
 
 const pageSchema = z.object({ changes: z.array(changeNoticeSchema).max(LIMITS.changesPerPage), more: z.boolean() })
 /** Limits the memory that a node can take. The next call goes on from what was verified. */
 const PAGES_MAX = 16
 
-/** Those after number `after`. A node before 0.3.0 has none. @throws BatonError */
+/** Those after number `after`. @throws BatonError */
 export async function askChanges(get: (path: string) => Promise<unknown>, after: number): Promise<readonly Jws[]> {
   const lines: Jws[] = []
   for (let page = 0; page < PAGES_MAX; page++) {
-    const answer = await get(`/v1/members/proofs?after=${after + lines.length}`).catch(nullFor('NOT_FOUND'))
-    if (answer === null) break
+    const answer = await get(`/v1/members/proofs?after=${after + lines.length}`)
     const { changes, more } = readSaid(pageSchema, answer)
     lines.push(...changes)
     if (!more) break

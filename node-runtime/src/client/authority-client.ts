@@ -38,15 +38,13 @@ export interface ToldEvent {
 }
 
 export interface ToldStatus {
-  /** While the registry is frozen or being restored. Missing before 0.6.0. */
+  /** While the registry is frozen or being restored. */
   readonly nextGeneration?: number
   readonly state: RegistryView | null
   readonly heard: readonly { readonly node: string; readonly session: string; readonly reportAgeMs: number | null }[]
 }
 
-export type ToldExplanation = Omit<Explanation, 'listenedMs'> & {
-  /** Arbiters of 0.2.0 and earlier do not say it. */
-  readonly listenedMs?: number
+export type ToldExplanation = Explanation & {
   readonly cluster: ClusterId
   readonly alerts: readonly { readonly code: string; readonly why: string }[]
 }
@@ -55,8 +53,8 @@ const EVENTS_PER_PAGE = 200
 
 export interface EventPage {
   readonly events: readonly ToldEvent[]
-  /** Value of `before` for the page before this one; null at the start. Control planes of earlier versions leave it out and ignore `before`. */
-  readonly previous?: number | null
+  /** Value of `before` for the page before this one; null at the start. */
+  readonly previous: number | null
 }
 
 /** Every method can throw a `BatonError`: an error of the authority, or UNREACHABLE. */

@@ -19,8 +19,7 @@ import { freshNonce } from './sign.ts'
 
 export interface ChainFacts {
   readonly network: NetworkId
-  /** Null: the node is older than version 2 of the ledger rules. */
-  readonly genesis: Hash | null
+  readonly genesis: Hash
   /** The version of the ledger rules in force. */
   readonly rules: number
   readonly height: Height
@@ -46,7 +45,6 @@ const continuationsSchema = listOf(z.object({ height: z.int(), time: z.int() }))
 export function factsOf(status: NodeStatus, known: Genesis | null = null): ChainFacts {
   const { rules, height } = status
   const network = known?.network ?? status.network
-  if (status.genesis === undefined || rules === undefined) return { network, genesis: null, rules: 1, height }
   const continuations = continuationsSchema.safeParse(status.continuations).data
   return {
     network,
@@ -89,7 +87,6 @@ export function transactionFor(
   const format = formatFor(facts, actions)
   if (!format.ok) throw new BatonError(format.code, format.why, { remedy: NEEDS_VOTES })
   if (format.value === 1) return { network, sender, nonce, action: actions[0] as Action }
-  if (genesis === null) throw new BatonError('BAD_REQUEST', 'the node has an older program, without version 2')
   return { network, genesis, sender, nonce, until: until as Height, actions: actions as readonly BundleAction[] }
 }
 

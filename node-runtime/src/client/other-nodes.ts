@@ -70,14 +70,14 @@ export class OtherNodes {
     clearTimeout(timer)
   }
 
-  /** Undefined without an answer. A node before 0.4.0 only says whether it is cut off. */
+  /** Undefined without an answer. */
   #stalenessOf(node: Endpoint): Promise<Stale | null | undefined> {
     const running = this.#staleness.get(node)
     if (running !== undefined) return running
     const said: { stale: Stale | null } = { stale: null }
     const asking = node
       .request({ method: 'GET', path: '/master', alsoGood: [503], onSaid: (told) => Object.assign(said, told) })
-      .then((answer) => said.stale ?? ((answer as { readonly cutOff?: unknown }).cutOff === true ? 'cut-off' : null))
+      .then(() => said.stale)
       .catch(() => undefined)
       .finally(() => this.#staleness.delete(node))
     this.#staleness.set(node, asking)

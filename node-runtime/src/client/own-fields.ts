@@ -1,6 +1,8 @@
 /** API17: an object that a program passes to the library may have fields of the program's own. They are left out before the object is checked. */
+
 import * as z from 'zod'
 import { checked, foldName } from '../platform/text/check-input.ts'
+import { editDistance } from '../setup/config/nearest.ts'
 
 /** Many ordinary words are one letter away from a shorter name, as `top` is from `to`. */
 const TYPO_LETTERS_MIN = 4
@@ -53,9 +55,6 @@ function isMisspelling(name: string, meant: string, given: object): boolean {
 
 /** Two neighboring letters are swapped, or one letter is missing, added or wrong. */
 function isTypo(typed: string, right: string): boolean {
-  let at = 0
-  while (at < right.length && typed[at] === right[at]) at++
-  const isSameAfter = (inTyped: number, inRight: number) => typed.slice(at + inTyped) === right.slice(at + inRight)
-  if (typed[at] === right[at + 1] && typed[at + 1] === right[at] && isSameAfter(2, 2)) return true
-  return right.length >= TYPO_LETTERS_MIN && (isSameAfter(0, 1) || isSameAfter(1, 0) || isSameAfter(1, 1))
+  if (Math.abs(typed.length - right.length) > 1 || editDistance(typed, right) > 1) return false
+  return right.length >= TYPO_LETTERS_MIN || `${[...typed].sort()}` === `${[...right].sort()}`
 }

@@ -53,7 +53,7 @@ const uncertifiedSchema = z.object({
 
 export function nodeSource(node: AskedNode): ProofSource {
   const { get, elsewhere = (work) => work(get), awaitBlock, lastHeader } = node
-  /** Null when no node can tell: a node of 0.2.0 does not know every search, and a node can lack its index, or rebuild it. */
+  /** Null when no node can tell: a node can lack its index, or rebuild it. */
   async function searched(work: Work): Promise<unknown> {
     try {
       return await work(get)

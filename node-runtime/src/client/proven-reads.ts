@@ -141,7 +141,7 @@ export class ProvenReads {
   proof(subject: Subject, options: CallOptions & Freshness = {}): Promise<SavedProof> {
     const fresh = this.#freshness(options)
     return this.#prove(options, async ({ prover }) => {
-      // The proof needs no continuation, and programs before 0.4.0 would refuse the file.
+      // The proof needs no continuation.
       const notices = this.#known.notices.filter((line) => !isContinuationNotice(line))
       const proof = await makeProof(prover, this.#anchored(), subject, notices)
       if ('query' in subject || 'history' in subject) fresh(proof.shows, prover)

@@ -106,7 +106,7 @@ export async function lookUpAfter(
   }
 }
 
-/** The last block of the master that has refused a transaction at admission. Nodes before 0.4.0 do not name it. */
+/** The last block of the master that has refused a transaction at admission. */
 export function heightOfRefusal({ details }: BatonError): number | null {
   return typeof details.height === 'number' ? details.height : null
 }

@@ -24,7 +24,7 @@ export interface TransactionPage<One = FoundTransactions['transactions'][number]
   readonly transactions: readonly One[]
   /** For `before` of the next page; null at the end. A page may have fewer transactions than asked for, or none, before the end. */
   readonly next: string | null
-  /** The node finds transactions from this height on; older ones come from another node, with the next page. Missing in answers of older versions. */
+  /** The node finds transactions from this height on; older ones come from another node, with the next page. */
   readonly first?: Height
   /** The node finds transactions up to this height. */
   readonly indexed: Height
@@ -46,15 +46,11 @@ export const pageSchema = z.object({
 const reachSchema = pageSchema.pick({ indexed: true })
 
 /**
- * Asks also for the transactions that match only by their effects. A node of 0.2.0 refuses that, and is asked without.
+ * Asks also for the transactions that match only by their effects.
  * @throws BatonError BUSY when the node's index is below `minHeight`
  */
 export async function askPage(get: (path: string) => Promise<unknown>, search: Search, options: PageOptions) {
-  const path = searchPath(search, options)
-  const page = await get(`${path}&effects=true`).catch((error: unknown) => {
-    if (error instanceof BatonError && error.code === 'BAD_REQUEST') return get(path)
-    throw error
-  })
+  const page = await get(`${searchPath(search, options)}&effects=true`)
   const { minHeight = 0 } = options
   const indexed = reachSchema.safeParse(page).data?.indexed ?? 0
   if (indexed >= minHeight) return page
@@ -110,7 +106,7 @@ export function isNewestFirst(places: readonly Place[]): boolean {
   })
 }
 
-/** What a node says about a transaction that it cannot show. Nodes of earlier versions do not tell the two apart. */
+/** What a node says about a transaction that it cannot show. */
 export function stateIn(details: Readonly<Record<string, unknown>>): 'waiting' | 'unknown' {
   return details.state === 'waiting' ? 'waiting' : 'unknown'
 }

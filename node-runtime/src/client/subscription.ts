@@ -11,7 +11,6 @@ import {
   describeContinuation,
   givenUpBy,
 } from '@baton/shared/formats/members/continuation'
-import { says } from '@baton/shared/formats/messages'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import type { Search } from '../api/node-service.ts'
 import { codedErrorIn } from '../platform/http/coded-answer.ts'
@@ -170,7 +169,7 @@ export class Subscription {
     if (failed !== null) {
       // A node that was serving gets a second connection: it may have cut a caller that read too slowly.
       if (this.#trouble !== null) trouble.tried.add(failed)
-      if (!worthRetrying(error)) this.#refusals.set(failed, refusalOf(failed, error))
+      if (!worthRetrying(error)) this.#refusals.set(failed, error)
       else if (error.code === 'UNREACHABLE') failed.silence.failed()
     }
     this.#trouble = trouble
@@ -235,15 +234,6 @@ function jsonIn({ data }: EventSourceMessage, endpoint: Endpoint): unknown {
   } catch {
     throw wrong(endpoint, 'has sent something that is not JSON')
   }
-}
-
-/** Nodes before version 0.3.0 take `stream` for a height. */
-function refusalOf({ url }: Endpoint, error: BatonError): BatonError {
-  if (!says(error.message, 'no-stream')) return error
-  return new BatonError('PROTOCOL_VERSION', `${url} has no stream of blocks`, {
-    remedy: 'upgrade the node to version 0.3.0, or read pages with `blocks`',
-    cause: error,
-  })
 }
 
 function wrong({ url }: Endpoint, what: string): BatonError {

@@ -7,7 +7,7 @@ import { type ForwardProxy, proxyFor } from '../platform/http/forward-proxy/prox
 import { openTunnel } from '../platform/http/forward-proxy/tunnel-agent.ts'
 import { lookup } from '../platform/program/name-lookups.ts'
 import { USER_AGENT } from '../platform/program/version.ts'
-import { formatAddress } from '../platform/sockets/address.ts'
+import { bareHost, formatAddress } from '../platform/sockets/address.ts'
 import { notAuthorized } from '../platform/sockets/not-authorized.ts'
 import { type ClusterAccess, CONNECT_MS, type Connections, type NodeTrust, type Transport } from './connections.ts'
 import { provenCluster } from './node-identity.ts'
@@ -95,7 +95,7 @@ function throughProxy(
   const secure = buildConnector(tls)
   return (wanted, done) => {
     const isSecure = wanted.protocol === 'https:'
-    const host = wanted.hostname.replace(/^\[|\]$/g, '')
+    const host = bareHost(wanted.hostname)
     const target = formatAddress({ host, port: Number(wanted.port || (isSecure ? 443 : 80)) })
     openTunnel(proxy, target, signal).then(
       (httpSocket) => (isSecure ? secure({ ...wanted, httpSocket }, done) : done(null, httpSocket)),

@@ -92,13 +92,8 @@ export const ERROR_CODES = {
   INTERNAL: { owner: 'internal', status: 500 },
 } as const satisfies Record<string, { owner: ErrorOwner; status: number }>
 
-/** Only commands end with these. The library's type leaves them out, so that a program with a `switch` over all of its codes goes on compiling. */
-export type CommandCode = 'CANNOT_STOP' | 'ROLL_STOPPED'
-export type ErrorCode = Exclude<keyof typeof ERROR_CODES, CommandCode>
-
-export function commandCode(code: CommandCode): ErrorCode {
-  return code as ErrorCode
-}
+/** The list is open: a later version may add codes. */
+export type ErrorCode = keyof typeof ERROR_CODES
 
 /** An error for people: the message says what happened, the remedy what to do. */
 export class BatonError extends Error {

@@ -18,7 +18,7 @@ export interface AlertMessage {
   readonly why: string
   /** Milliseconds since 1970 by the sender's clock, when it happened. */
   readonly at: number
-  /** The whole network, as the sender sees it. Absent if the sender could not make one in time, or is older than 0.4.0. */
+  /** The whole network, as the sender sees it. Absent if the sender could not make one in time. */
   readonly diagnosis?: DiagnosisSummary | undefined
 }
 

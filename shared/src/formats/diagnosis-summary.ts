@@ -12,7 +12,7 @@ export interface DiagnosisSummary {
   readonly subject: string | null
   /** Cause, effect and remedy, each on a line of its own. */
   readonly text: string
-  /** DG5. Versions before 0.5.0 lack this and `problems`. */
+  /** DG5. */
   readonly well?: boolean
   /** The root cause first. */
   readonly problems?: readonly ProblemSummary[]

@@ -33,9 +33,9 @@ export interface ChainReport {
   /** Proofs against any validator that the node has read since its start, and the last block with one against its own. */
   readonly evidence: number
   readonly accusedAt: number | null
-  /** Absent while the node cannot tell, and before 0.3.0. */
+  /** Absent while the node cannot tell. */
   readonly standing?: Standing | undefined
-  /** How many peers the engine has. Absent while the node cannot tell, and before 0.5.0. */
+  /** How many peers the engine has. Absent while the node cannot tell. */
   readonly peers?: number | undefined
   /** For the height that the chain is deciding, the engine has votes of other validators, but not the last one that the cluster has signed. */
   readonly lacksVote?: boolean | undefined
@@ -54,7 +54,7 @@ export type EngineCause = 'hsm' | 'key-missing' | 'shares-missing' | 'engine-end
 
 export interface EngineReport {
   /**
-   * The `engine.kind` of the node. `missing`: the node has no engine, and its cluster has one (SG7). Absent before 0.3.0. The list is open: a node can
+   * The `engine.kind` of the node. `missing`: the node has no engine, and its cluster has one (SG7). The list is open: a node can
    * report a kind that is not named here.
    */
   readonly kind?: 'cometbft' | 'exec' | 'missing' | undefined

@@ -2,8 +2,8 @@
 
 import type { EngineCause } from './engine-report.ts'
 
-/** Causes that need another remedy than their alert usually does. The list is open: the client's type names only these, so that released programs compile. */
-export type PublishedCause =
+/** Causes that need another remedy than their alert usually does. The list is open. */
+type AlertCause =
   /** RT11, of `archive-gap`: this node cannot execute the later blocks of a folder, so a recovery would give up blocks. */
   | 'archive-unexecuted'
   /** The same, and the folder shows no file of this network. It may not be mounted. */
@@ -16,9 +16,6 @@ export type PublishedCause =
   | 'master-outdated'
   /** Of `authority-down`: the control plane has answered, so the network is not at fault. */
   | 'refused'
-
-type AlertCause =
-  | PublishedCause
   /** RT11, of `recovery-fallback`: this node has executed blocks of a folder that no peer had. */
   | 'rolled-forward'
   /** RC6, of `history-differs`: there are two chains, and no operator has ordered that. */
@@ -34,10 +31,10 @@ type AlertCause =
   /** Of `engine-behind`. */
   | EngineCause
 
-export interface HealthReason<Cause = AlertCause> {
+export interface HealthReason {
   readonly code: string
   readonly why: string
   /** The nodes whose hosts are to be checked, if that may not be the node with the alert. */
   readonly nodes?: readonly string[]
-  readonly cause?: Cause | undefined
+  readonly cause?: AlertCause | undefined
 }

@@ -1,5 +1,5 @@
 /**
- * The only code that reads Baton's own sentences. Receipts, stored reasons and released peers have nothing else, so these sentences never change. Each
+ * The only code that reads Baton's own sentences. Receipts and stored reasons have nothing else, so these sentences never change. Each
  * pattern is anchored at a place that no text of a user can take.
  */
 
@@ -19,22 +19,8 @@ export type Reason = {
   readonly lacksResult?: true
 }
 
-/** From the fields. Only a released node has none, and then its sentence is read. */
-export function reasonOf({ message, details }: Pick<BatonError, 'message' | 'details'>): Reason {
-  return typeof details.refusal === 'string' || details.lacksResult === true ? details : readReason(message)
-}
-
-/** A released master appends its height to a refusal that it sends to another node. */
-export function readForwarded(text: string): { readonly why: string; readonly reason: Reason } {
-  const at = / \(at height (\d+)\)$/.exec(text)
-  const why = text.slice(0, at?.index)
-  return { why, reason: { ...readReason(why), ...(at && { height: Number(at[1]) }) } }
-}
-
-function readReason(text: string): Reason {
-  if (/^\S+ was executed at height \d+, and this node does not have the result/.test(text)) return { lacksResult: true }
-  const { rest: _, ...reason } = readRefusal(text)
-  return reason
+export function reasonOf({ details }: Pick<BatonError, 'details'>): Reason {
+  return details
 }
 
 /** `rest` is the text after code and action. */
@@ -66,7 +52,6 @@ const SENTENCES = {
   'module-too-early': /^a module can begin at height \d+ at the earliest/,
   backup: /^its data is a backup/,
   'restart-recovery': /it has restarted, and may lack entries of the sync set$/,
-  'no-stream': /^"stream" is not a height/,
   'of-node': /^(?:this node (?:has no route|answers only clients)|the token is not one that this node accepts)/,
 } as const
 

@@ -50,7 +50,7 @@ export interface Failure {
   readonly until: UnixMs
 }
 
-/** What a view of the registry says of them. Older arbiters count nothing, and send neither list. */
+/** What a view of the registry says of them. Both are missing where no view is known. */
 export interface ErrorLists {
   readonly errors?: readonly NodeErrors[] | undefined
   readonly failures?: readonly Failure[] | undefined

@@ -33,7 +33,10 @@ export const KEPT_FIELDS = {
   overruled: true,
 } as const
 
-export interface KeptView extends Pick<RegistryView, keyof typeof KEPT_FIELDS> {
+export interface KeptView extends Omit<Pick<RegistryView, keyof typeof KEPT_FIELDS>, 'quarantine' | 'overruled'> {
+  /** A stored view may lack these two. */
+  readonly quarantine?: RegistryView['quarantine'] | undefined
+  readonly overruled?: RegistryView['overruled'] | undefined
   /** The last bars whose end the node has seen. */
   readonly lifted?: readonly Pick<QuarantineView, 'node' | 'order'>[] | undefined
   /** The same for pauses, each by the end that was planned for it. */

@@ -13,7 +13,7 @@ import type {
   UnixMs,
   Version,
 } from '../base/ids.ts'
-import type { ErrorLists } from './node-errors.ts'
+import type { Failure, NodeErrors } from './node-errors.ts'
 
 /** A node as the authority knows it. */
 export interface NodeView {
@@ -27,9 +27,9 @@ export interface NodeView {
 }
 
 export interface ListedNode extends NodeView {
-  /** When its certificate ends. Older authorities do not send it. */
+  /** When its certificate ends. A view that a node has kept on its disk may lack it. */
   readonly expiresAt?: UnixMs | undefined
-  /** Its key is revoked. Authorities before 0.5.0 do not say so. */
+  /** Its key is revoked. */
   readonly revoked?: true | undefined
 }
 
@@ -97,7 +97,7 @@ export interface LastClean {
 }
 
 /** The registry of one cluster as nodes and operators see it. */
-export interface RegistryView extends ErrorLists {
+export interface RegistryView {
   readonly network: NetworkId
   readonly cluster: ClusterId
   readonly generation: Generation
@@ -110,30 +110,31 @@ export interface RegistryView extends ErrorLists {
   readonly members: readonly ListedNode[]
   /** Set while the cluster is recovering: the logs of this sync set end the recovery early (RC3). */
   readonly lastClean: LastClean | null
-  /** RC6: the last token whose recovery an operator has ended. An arbiter before 0.6.0 does not tell. */
-  readonly overruled?: Token | null | undefined
-  /** RG6: when an operator has confirmed the fencing under this token. Missing if none has, and before 0.6.0. */
+  /** RC6: the last token whose recovery an operator has ended. */
+  readonly overruled: Token | null
+  /** RG6: when an operator has confirmed the fencing under this token. Missing if none has. */
   readonly fencedAt?: UnixMs | undefined
   /** Nodes that cannot be elected (RG9). */
   readonly bars: readonly NodeId[]
-  /** The reasons of bars set by orders. Older authorities do not send it. */
-  readonly quarantine?: readonly QuarantineView[] | undefined
+  /** The reasons of bars set by orders. */
+  readonly quarantine: readonly QuarantineView[]
   /** Oldest first. */
   readonly orders: readonly OrderView[]
   readonly pause: PauseView | null
-  /** Older authorities do not send it. */
-  readonly switchover?: SwitchoverView | null | undefined
-  /** They may be over. Older authorities do not send them. */
-  readonly holds?: readonly Hold[] | undefined
+  readonly errors: readonly NodeErrors[]
+  readonly failures: readonly Failure[]
+  readonly switchover: SwitchoverView | null
+  /** They may be over. */
+  readonly holds: readonly Hold[]
   /** Why the registry refuses all grants and changes until it is restored (RG8); null when it is not frozen. */
   readonly frozen: string | null
-  /** RG13: that freeze does not end by itself. Older authorities do not send it. */
+  /** RG13: that freeze does not end by itself. */
   readonly isFrozenByOperator?: true | undefined
   /** The master's statement of the sync set; null while the sync set is the one of the grant. */
-  readonly reshape?: Jws | null | undefined
+  readonly reshape: Jws | null
   /**
    * The authority's signed statement of the sync set at this version, for peers to pass on (RG4). Null while the registry
-   * is frozen or being restored. Older authorities do not send it.
+   * is frozen or being restored.
    */
   readonly recorded?: Jws | null | undefined
   /** The number of the policy that the registry enforces; missing before the first change (PO6). */

@@ -5,7 +5,7 @@
  * - `processor`: the ms that the process waits for a processor when it has work. Its own work does not count.
  * - `members`: the round trip in ms to the nearest other members.
  * - `master`: the round trip in ms to the master of its cluster.
- * - `engine`: 10 while its HSM is slow, and otherwise 0. A node of 0.4.0 also says 10 for ten minutes after its engine has missed ten blocks.
+ * - `engine`: 10 while its HSM is slow, and otherwise 0.
  */
 export const SPEED_PARTS = ['disk', 'processor', 'members', 'master', 'engine'] as const
 export type SpeedPart = (typeof SPEED_PARTS)[number]

@@ -78,7 +78,7 @@ export interface NodeFacts {
   /** What it reports now of its foreign engine. */
   readonly engine?: EngineReport | undefined
   /** PO6: the number of the policy that it has. Null: its program takes no change. Absent: it does not tell now. */
-  readonly policyNumber?: number | null
+  readonly policyNumber?: number | undefined
   /** While the chain stands: the masters whose result of the last block differs from its own. */
   readonly otherResults?: readonly NodeId[] | undefined
   /** LE55: the first transaction of the last block whose outcome differs on one of those. */
@@ -95,7 +95,7 @@ export interface ClusterFacts extends ErrorLists {
   readonly observer?: true
   /** Who says this: the control plane, a node of the cluster, or a node of another one, which knows only the master and its own links. */
   readonly source: 'control-plane' | 'member' | 'outside' | 'nobody'
-  /** The policy in force, and its number. Older versions lack the number. */
+  /** The policy in force, and its number. */
   readonly policy: ClusterPolicy
   readonly policyNumber?: number
   /** The number of the policy that the arbiter has recorded. */
@@ -157,11 +157,11 @@ export interface Overview {
   /** Null while no node has told its height. */
   readonly chain: ChainFacts | null
   readonly clusters: readonly ClusterFacts[]
-  /** One for each node that was asked. The control plane and older nodes have none. */
+  /** One for each node that was asked. The control plane has none. */
   readonly roundTrips?: readonly RoundTripsFrom[]
-  /** The control plane and older nodes do not tell. */
+  /** The control plane does not tell. */
   readonly dialers?: readonly Dialer[]
-  /** From genesis. Older versions lack this and `split`. */
+  /** From genesis. */
   readonly preferredSite?: SiteId | null
   /** A node repeats what the control plane has told it. */
   readonly split?: Split | null
@@ -241,7 +241,7 @@ export function lacksPolicy(
   cluster: Pick<ClusterFacts, 'policyNumber'>,
   node: Pick<NodeFacts, 'policyNumber'>,
 ): boolean {
-  return node.policyNumber !== undefined && (node.policyNumber ?? 0) < (cluster.policyNumber ?? 0)
+  return node.policyNumber !== undefined && node.policyNumber < (cluster.policyNumber ?? 0)
 }
 
 /** Whether the facts include the sync set, bars and pauses. */
@@ -275,13 +275,13 @@ export function registryFacts(
   { now, since }: { readonly now: UnixMs; readonly since: UnixMs | null },
   see: (node: NodeId) => SeenNode,
 ): Partial<ClusterFacts> {
-  const { master, epoch, version, syncSet, recovering, frozen, pause, switchover = null, orders } = view
+  const { master, epoch, version, syncSet, recovering, frozen, pause, switchover, orders } = view
   const nodes = view.members.map(({ node, site, apiAddress, priority, noFailover }): NodeFacts => {
     const seen = see(node)
     const recorded = namesOf({ barred: view.bars.includes(node), 'no-failover': noFailover })
     const obstacles = [...recorded, ...seen.obstacles.filter((one) => one !== 'unelectable' || recorded.length === 0)]
     const role = node === master ? 'master' : syncSet.includes(node) ? 'standby' : 'ordinary'
-    const bar = view.quarantine?.find((barred) => barred.node === node) ?? null
+    const bar = view.quarantine.find((barred) => barred.node === node) ?? null
     return { node, site, role, priority, apiAddress, ...seen, obstacles, bar }
   })
   const paused = pause !== null && now < pause.until ? pause : null

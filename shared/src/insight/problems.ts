@@ -428,7 +428,7 @@ const TABLE = {
     severity: 'risk',
     find: ({ node, cluster }) => lacksPolicy(cluster, node),
     sentence: (name) => `${name} lacks the newest policy of its cluster.`,
-    remedy: (scene) => (scene.node.policyNumber === null ? remedy([act('upgrade', [scene.node.node])]) : waits(scene)),
+    remedy: (scene) => waits(scene),
   },
   'engine-misses': {
     of: 'cluster',

@@ -19,7 +19,7 @@ export interface ChangeNotice {
   readonly proof: Uint8Array
 }
 
-/** The line has the type of the other notices, but is no JWS: programs before 0.3.0 refuse a list that contains one. */
+/** The line has the type of the other notices, but is no JWS. */
 export function changeNotice(proof: Uint8Array): Jws {
   return `${PREFIX}${toBase64Url(proof)}` as Jws
 }

@@ -21,7 +21,6 @@ export interface ContinuationNotice {
   readonly first: DecidedHeader
 }
 
-/** Programs before 0.4.0 refuse a list that contains one. */
 export function continuationNotice(proof: Uint8Array): Jws {
   return `${PREFIX}${toBase64Url(proof)}` as Jws
 }

@@ -47,7 +47,6 @@ export async function signStatement<Kind extends StatementKind>(
   return (await new CompactSign(bytes).setProtectedHeader(headerOf(kind, genesis)).sign(privateKey)) as Jws
 }
 
-/** Programs before 0.4.0 ignore `genesis`. */
 function headerOf(kind: StatementKind, genesis: Hash | null) {
   return { alg: STATEMENT_ALGORITHM, typ: STATEMENT_TYPES[kind], ...(genesis === null ? {} : { genesis }) }
 }

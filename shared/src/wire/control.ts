@@ -10,19 +10,8 @@ import type { EdgeAsk, NoticesFrame, SilenceElsewhere } from '../core/mastership
 import type { RegistryView } from '../formats/registry-view.ts'
 import { isChainNotice } from '../trust/continuation-notice.ts'
 
-/**
- * 3: Baton 0.1.0.
- * 4: adds `switchover`.
- * 5: Baton 0.5.0. Adds `masterError`, and `tally` in `ask`.
- * 6: Baton 0.6.0. Adds `wantShown`.
- */
-export const CONTROL_PROTOCOL = { min: 3, max: 6 } as const
-/** The first version with `switchover` (EL8). */
-export const SWITCHOVER_SINCE = 4
-/** The first version whose nodes take a `tally` (PL2). */
-export const TALLY_SINCE = 5
-/** The first version whose nodes can promise (RG13). */
-export const PROMISES_SINCE = 6
+/** 6: Baton 0.6.0. */
+export const CONTROL_PROTOCOL = { min: 6, max: 6 } as const
 
 /** RG14: an own control plane adds this header to its answers while its disk is nearly full. The value is the number of free bytes. */
 export const DISK_LOW_HEADER = 'baton-disk-low'
@@ -40,7 +29,7 @@ export type FromAuthority =
       readonly state: RegistryView | null
       readonly masters: Jws
       readonly graceMs: number
-      /** Where the control plane runs, if its operator has said so. Programs before 0.4.0 ignore it. */
+      /** Where the control plane runs, if its operator has said so. */
       readonly site?: SiteId | undefined
     }
   /** Sent after every change of the registry. */
@@ -66,7 +55,7 @@ export type FromAuthority =
   | { readonly t: 'sessionClosed'; readonly node: NodeId }
   /** The signed master table (NW2). */
   | { readonly t: 'masters'; readonly table: Jws }
-  /** Answer to every `report`: the authority has received it. `claimAfterMs` is above 0 if it has also asked the master (RG3), and missing before 0.5.0. */
+  /** Answer to every `report`: the authority has received it. `claimAfterMs` is above 0 if it has also asked the master (RG3). */
   | {
       readonly t: 'heard'
       readonly report: number
@@ -86,7 +75,7 @@ export type FromAuthority =
   | ({ readonly t: 'foreignSilence' } & SilenceElsewhere)
   /** Owner-signed notices (ID8): all of them after `welcome`, then each new one. */
   | NoticesFrame
-  /** ID9: another process of this node asks for a session from `place`. Sent only to processes with an instance id, which answer `here` at once. */
+  /** ID9: another process of this node asks for a session from `place`. The process answers `here` at once. */
   | { readonly t: 'twin'; readonly question: string; readonly place: string }
 
 /** Splits notices into frames of at most `LIMITS.noticesPerFrame`. Those of the chain are left out: they are too large, and go by HTTP (MB42). */

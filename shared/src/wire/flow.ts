@@ -17,8 +17,6 @@ export interface FlowPorts {
   readonly progressMs: number
   /** How long a packet may have waited for this process lately. */
   readonly lateMs: () => number
-  /** Whether receipts on this link may say that (PV2). */
-  readonly tellsLateness: boolean
   readonly write: (packet: Uint8Array) => void
   readonly onFrame: (frame: Uint8Array) => void
   /** Pieces of a frame keep arriving. */
@@ -129,8 +127,7 @@ export class Flow {
   receive(packet: Uint8Array): boolean {
     const flags = packet[0]
     if (flags === RECEIPT) {
-      const fits = packet.length <= (this.#ports.tellsLateness ? 2 : 1)
-      return fits && this.#takeReceipt((packet[1] ?? 0) * LATENESS.unitMs)
+      return packet.length <= 2 && this.#takeReceipt((packet[1] ?? 0) * LATENESS.unitMs)
     }
     if (flags === undefined || flags > RECEIPT) return false
     const [lane, incoming] = [LANES[flags & FLAGS.lane], this.#incoming[flags & FLAGS.lane]]
@@ -146,8 +143,7 @@ export class Flow {
   }
 
   #receipt(): Uint8Array {
-    const { tellsLateness, lateMs } = this.#ports
-    const units = tellsLateness ? Math.min(0xff, Math.floor(lateMs() / LATENESS.unitMs)) : 0
+    const units = Math.min(0xff, Math.floor(this.#ports.lateMs() / LATENESS.unitMs))
     return units === 0 ? Uint8Array.of(RECEIPT) : Uint8Array.of(RECEIPT, units)
   }
 

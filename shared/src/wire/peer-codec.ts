@@ -5,8 +5,7 @@ import { encodeCanonical } from '../base/codec/cbor.ts'
 import { decodeFields } from '../base/codec/decode-fields.ts'
 import { type FieldReader, MalformedField } from '../base/codec/field-reader.ts'
 import { LIMITS } from '../base/limits.ts'
-import { decodeContent } from '../formats/log/content-codec.ts'
-import { PEER_PROTOCOL, type PeerMessage, SIGN_CHAINS_SINCE, SIGNED_ROUND_SINCE } from '../formats/peer-messages.ts'
+import { PEER_PROTOCOL, type PeerMessage } from '../formats/peer-messages.ts'
 import { type FormatsBefore, PEER_MESSAGES_BEFORE } from './peer-messages-before.ts'
 import { type MessageFormat, PEER_MESSAGES, type PeerFormats } from './peer-messages-codec.ts'
 
@@ -69,18 +68,7 @@ const CODEC = peerCodec(PEER_PROTOCOL, PEER_MESSAGES, PEER_MESSAGES_BEFORE)
 
 /** Encodes in the agreed version. Null when that version lacks the message (PV2). */
 export function encodePeerAs(version: number, message: PeerMessage): Uint8Array | null {
-  return version < SIGNED_ROUND_SINCE && hasNewerSignState(message, version) ? null : CODEC.encode(version, message)
-}
-
-/** SG11: an older node would store and acknowledge an entry that it cannot read, and as master go on from the signature before it. */
-function hasNewerSignState(message: PeerMessage, version: number): boolean {
-  if (message.t !== 'append' && message.t !== 'logShown' && message.t !== 'legacy') return false
-  return message.entries.some(({ kind, body }) => {
-    const content = kind === 'signature' ? decodeContent(kind, body) : null
-    if (content?.ok !== true || content.value.kind !== 'signature') return false
-    const { chain, earlier } = content.value.state
-    return earlier !== undefined || (chain !== undefined && version < SIGN_CHAINS_SINCE)
-  })
+  return CODEC.encode(version, message)
 }
 
 /** Checks every field of a peer's frame, but neither signatures nor meaning. Never throws. */

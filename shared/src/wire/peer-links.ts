@@ -100,7 +100,7 @@ export interface PeerLinksHandler {
   onMessage(node: NodeId, frame: Uint8Array): void
   /** FL3: a frame takes long to arrive, and has got further. */
   onArriving?(node: NodeId, lane: Lane): void
-  /** @param said what the peer gave as its reason when it closed the link; older programs, and those that died, say nothing */
+  /** @param said what the peer gave as its reason when it closed the link; one that died says nothing */
   onClose(node: NodeId, reason: LinkCloseReason, said?: string): void
   /** ID9: a twin of this process has connected to that peer from `place`. The peer refuses the twin if this process answers in time. */
   onTwin?(by: NodeId, place: string): void
@@ -128,7 +128,7 @@ export interface PeerLinks {
    * Queues a frame, which the caller must not change afterwards. Returns false when there is no open link. A link with
    * no room left in its queue (LM6) is closed. Frames of one iteration of the event loop are sent together at its
    * end.
-   * @param traffic default: urgent. A link without flow control (`FLOW_SINCE`) treats every frame as urgent.
+   * @param traffic default: urgent.
    */
   send(to: NodeId, frame: Uint8Array, traffic?: Traffic): boolean
   /** Sends at once what `send` has gathered in this iteration of the event loop. Call it before long synchronous work such as an fsync. */

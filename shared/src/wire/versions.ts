@@ -1,6 +1,6 @@
 /**
  * Agreement on a protocol version (PV1). Each side sends the range that it supports, and both use the highest common
- * version. Programs support at least N and N−1, so nodes and authority can be upgraded one by one, in any order.
+ * version. A program supports its own version and that of the last release, so nodes and authority can be upgraded one by one, in any order.
  */
 
 /** Both ends are included. */
@@ -20,10 +20,10 @@ export function agreedVersion(a: ProtocolRange, b: ProtocolRange): number | null
   return version >= Math.max(a.min, b.min) ? version : null
 }
 
-/** Why two sides have no common version, and which side to upgrade: the older one. */
+/** Why two sides have no common version, and how to upgrade the older one. */
 export function disagreement(link: string, a: Speaker, b: Speaker): string {
   const behind = a.max < b.max ? a : b
-  return `${speaks(a, ` ${link}`)}, ${speaks(b)}: upgrade ${behind.who}`
+  return `${speaks(a, ` ${link}`)}, ${speaks(b)}: upgrade ${behind.who}. Nodes upgrade one by one only from one release to the next; to skip a release, stop all nodes first`
 }
 
 function speaks({ who, min, max }: Speaker, link = ''): string {

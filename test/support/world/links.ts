@@ -282,7 +282,6 @@ export class Links {
       now: () => schedule.now,
       progressMs: host.state.config.election.heartbeatMs,
       lateMs: () => host.slowness.processorMs,
-      tellsLateness: true,
       write: (packet) => {
         const readAt = wire.cross(host, peer, packet.length, schedule.now) + peer.slowness.processorMs
         link.arrival[end] = Math.max(link.arrival[end], readAt)

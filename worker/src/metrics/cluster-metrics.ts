@@ -105,9 +105,8 @@ function ofEngines(read: (report: EngineReport) => number | undefined): Read {
     engines.flatMap((engine) => one(read(engine)).map(({ value }) => ({ value, labels: { node: engine.node } })))
 }
 
-/** Nodes before 0.3.0 repeat their last count while their engine is behind. */
-function isCounting({ problem, chain }: EngineReport): boolean {
-  return chain !== null && (chain.standing !== undefined || (problem === null && chain.blocks > 0))
+function isCounting({ chain }: EngineReport): boolean {
+  return chain?.standing !== undefined
 }
 
 function one(value: number | undefined): readonly Sample[] {

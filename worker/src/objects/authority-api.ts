@@ -114,7 +114,7 @@ export interface KnownNode extends HeardNode {
   readonly joinToken: string | null
   readonly noFailover: boolean
   /** PO6: the number of the policy that it has. Null: its program takes no change. Absent: it is not heard now. */
-  readonly policyNumber?: number | null
+  readonly policyNumber?: number
 }
 
 /** A node that may open a session and has never done so. */

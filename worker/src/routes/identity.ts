@@ -76,7 +76,7 @@ const nodes = createRoute({
               reportAgeMs: z.number().nullable(),
               joinToken: joinToken.openapi({ description: 'Null when the owner has signed the certificate directly.' }),
               noFailover: z.boolean(),
-              policyNumber: z.int().nullish().openapi({
+              policyNumber: z.int().optional().openapi({
                 description:
                   'The number of the policy that it has. Null: its program takes no change. Absent: it is not heard.',
               }),

@@ -48,7 +48,7 @@ export const signedAnswer = {
 }
 
 const running = z.object({ version: z.string(), authorityKey: z.string() }).nullable().openapi({
-  description: 'What the Durable Object that has answered runs. Null: a version before 0.5.0.',
+  description: 'What the Durable Object that has answered runs. Null: it does not say.',
 })
 
 export const statusSchema = z

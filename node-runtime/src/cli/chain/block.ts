@@ -44,24 +44,21 @@ export async function block(text: string, options: ReadOptions): Promise<void> {
 
 type Proven = Omit<ProvenBlock, 'transactions'> & Pick<ShownBlock, 'executed'>
 
-/** Nodes of earlier versions do not say who was missing, nor what the transactions did. */
-type Answer = Omit<ShownBlock, 'votes' | 'executed'> &
-  Partial<ShownBlock> & { readonly transactions: readonly string[] }
+type Answer = ShownBlock & { readonly transactions: readonly string[] }
 
 const LISTED_MAX = 20
 
 /** The action that is shown of each transaction. */
-function listedIn({ executed = [] }: Pick<Answer, 'executed'>): readonly Payment[] {
+function listedIn({ executed }: Pick<Answer, 'executed'>): readonly Payment[] {
   return executed.slice(0, LISTED_MAX).map(({ transaction }) => ({ ...actionsOf(transaction)[0] }))
 }
 
 function format(
-  { header, result, transactions, certificate, votes, executed = [], ...block }: Answer,
+  { header, result, transactions, certificate, votes, executed, ...block }: Answer,
   decimals: Decimals,
 ): string {
-  const signers = votes ?? certificate.votes.map((vote) => ({ ...vote, node: null, signed: true }))
   return [
-    ...headLines({ ...block, ...header, proposer: `${header.proposer}, round ${certificate.round}` }, signers),
+    ...headLines({ ...block, ...header, proposer: `${header.proposer}, round ${certificate.round}` }, votes),
     `transactions  ${transactions.length}`,
     `result        ${result}`,
     ...executedLines(executed, decimals),

@@ -202,7 +202,6 @@ function addDid(program: Command) {
     .requiredOption(...number, wholeNumberFromZero)
     .requiredOption('--out <file>', 'new file for the credential')
     .option('--status-url <url>', 'where you publish the file of `baton did status-list` (default: a DID URL)')
-    .option('--legacy-status', 'for a verifier of Baton 0.3.0; verifiers other than Baton then see no revocation')
   issue.action(lazy(async () => (await commands()).issue))
   const verify = reading(
     'verify',

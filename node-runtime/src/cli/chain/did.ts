@@ -78,12 +78,12 @@ export async function resolve(url: string, options: Options['did']['resolve']): 
 }
 
 export async function issue(file: string, options: Options['did']['issue']): Promise<void> {
-  const { issuer, number, out, statusUrl, legacyStatus } = options
+  const { issuer, number, out, statusUrl } = options
   refuseExisting(out)
   const claims = readClaims(file)
   const key = await signingKeyOf(options)
   const jwt = await withClient(issuer, options, (client) =>
-    did.issueCredential(client, key, { issuer, number }, claims, { statusUrl, legacyStatus }),
+    did.issueCredential(client, key, { issuer, number }, claims, { statusUrl }),
   )
   writeNewFile(out, `${jwt}\n`, true)
   if (options.json) printJson({ issuer, number, file: out })

@@ -107,9 +107,7 @@ export async function withProvingClient<Result>(
   work: (client: BatonClient) => Promise<Result>,
 ): Promise<Result> {
   const trust = await trusted(options.genesis, options.application)
-  // A node of 0.2.0 certifies a change only with its heartbeat block.
-  const retryForMs = trust.genesis.heartbeatBlockMs + READ_RETRY_MS
-  return withNetwork({ url: options.url, ...trust, retryForMs }, async (client) => {
+  return withNetwork({ url: options.url, ...trust, retryForMs: READ_RETRY_MS }, async (client) => {
     await checkNetwork(client, trust.genesis, options)
     return await work(client)
   })

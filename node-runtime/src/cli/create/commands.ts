@@ -172,11 +172,7 @@ function networkTerms<Args extends unknown[], Given extends OptionValues>(comman
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
     )
     .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 1}')
-    .option(
-      '--rules <version>',
-      'version of the ledger rules: 3 for programs of Baton 0.3.0, 2 for those of 0.2.0, 1 for those of 0.1.0',
-      '4',
-    )
+    .option('--rules <version>', 'version of the ledger rules; a new network can have only the newest', '4')
 }
 
 function whereabouts<Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) {

@@ -1,7 +1,7 @@
 /** Reads the options that become policies in genesis. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import { type ClusterPolicy, TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { ClusterTerms, NetworkTerms } from '../../operator/network/new-genesis.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -15,7 +15,7 @@ type ClusterTermOptions = Pick<InitOptions, 'preset' | 'durability' | 'policy'>
 export function networkTermsOf(options: NetworkTermOptions): NetworkTerms {
   const { rules, preferredSite, controlPlaneSite, audit, settings } = options
   return {
-    rules: Number(oneOf('--rules', rules, ['1', '2', '3', '4'])) as RulesVersion,
+    rules: Number(oneOf('--rules', rules, [String(KNOWN_RULES)])) as RulesVersion,
     ...(preferredSite === undefined ? {} : { preferredSite }),
     ...(controlPlaneSite === undefined ? {} : { controlPlaneSite }),
     ...(audit === undefined ? {} : { audit: readPart('--audit', audit) }),

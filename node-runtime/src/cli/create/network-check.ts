@@ -87,7 +87,7 @@ function requireClosed(items: readonly Finding[]): void {
 
 function relaysUnknown(folder: string | undefined): string {
   return folder === undefined
-    ? 'Relays are not checked: no node has reported which members only dial. Name a node of 0.3.0 or later with --url.'
+    ? 'Relays are not checked: no node has reported which members only dial. Name a node with --url.'
     : 'Relays are not checked: member files do not say which members accept no connections. Check the network again when it runs.'
 }
 

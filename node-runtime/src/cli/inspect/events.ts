@@ -75,28 +75,12 @@ async function newestEvents(
   let seen: number | null = null
   for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null; ) {
     const page = await client.eventsBefore(cluster, before)
-    if (page.previous === undefined) return newestOfAll(client, cluster, { last, after, isWanted })
     seen ??= Math.max(after, page.events.at(-1)?.seq ?? 0)
     found = [...page.events.filter((event) => event.seq > after && isWanted(event)), ...found]
     const enough = found.length >= last || (page.events[0]?.seq ?? 0) <= after
     before = enough ? null : page.previous
   }
   return { events: newestOf(found, last), seen: seen ?? after }
-}
-
-/** A control plane of an earlier version has only the whole log, from its start. */
-async function newestOfAll(
-  client: AuthorityClient,
-  cluster: string,
-  { last, after, isWanted }: Parameters<typeof newestEvents>[2],
-): Promise<Newest> {
-  let found: readonly ToldEvent[] = []
-  for (let seen = after; ; ) {
-    const page = await client.events(cluster, seen)
-    if (page.length === 0) return { events: found, seen }
-    found = newestOf([...found, ...page.filter(isWanted)], last)
-    seen = page.at(-1)!.seq
-  }
 }
 
 function newestOf(events: readonly ToldEvent[], count: number): readonly ToldEvent[] {

@@ -7,7 +7,7 @@ import { type MemberPlan, signMemberFile } from '../../operator/network/member-f
 import { refuseExisting } from '../../platform/files/whole-output.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
-import { formatAddress, parseAddress } from '../../platform/sockets/address.ts'
+import { bareHost, formatAddress, parseAddress } from '../../platform/sockets/address.ts'
 import { KEY_OPTIONS, signingKeyOf } from '../../setup/identity/key-options.ts'
 import { publicKeyOption } from '../../setup/identity/public-file.ts'
 import { clusterTermsOf } from '../create/genesis-options.ts'
@@ -38,7 +38,7 @@ function nodeIn(text: string, at: number): MemberPlan['nodes'][number] {
       remedy: 'for example: --node c1-n1,x,c1-n1.x.example.org:7100,PUBLIC-KEY',
     })
   if (rest.length === 0) throw refused('it needs name, site, address and public key, separated by commas')
-  const address = parseAddress(place) ?? { host: place.replace(/^\[(.*)\]$/, '$1'), port: PEER_PORT }
+  const address = parseAddress(place) ?? { host: bareHost(place), port: PEER_PORT }
   if (!isHost(address.host)) throw refused(`"${place}" is no HOST or HOST:PORT at which other hosts can reach a node`)
   const key = publicKeyOption(`--node ${node} with the key`, rest.join(','))
   return { node, site, address: formatAddress(address), priority: priorityAt(at), key }

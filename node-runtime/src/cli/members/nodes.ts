@@ -36,15 +36,6 @@ export async function withNodes<Done>(
   const reading = refusesStale ? {} : { allowStale: true }
   return withNetwork({ url, ...known, ...reading, retryForMs: RETRY_MS }, async (client) => {
     const status = await client.status()
-    if (status.members === undefined) {
-      throw new BatonError(
-        'PROTOCOL_VERSION',
-        `${status.node} is older than 0.3.0, and knows only the members of genesis`,
-        {
-          remedy: 'upgrade it first (docs/upgrade/upgrades.md)',
-        },
-      )
-    }
     if (factsOf(status, genesis).genesis !== status.genesis) {
       throw new BatonError('GENESIS_INVALID', `${status.node} runs another network than that of --genesis`, {
         why: 'the node has another genesis',

@@ -131,8 +131,7 @@ function addResume(program: Command): void {
     .action(lazy(async () => (await import('./resume.ts')).resume))
 }
 
-/** Also for `baton node`. */
-export function addEvictAndClear(parent: Command): void {
+function addEvictAndClear(parent: Command): void {
   asOperation(parent.command('evict'))
     .description('remove a node from the sync set, and bar it from election until an operator clears it')
     .argument('<node>')

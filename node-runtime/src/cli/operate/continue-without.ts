@@ -75,10 +75,10 @@ async function nextStep(client: AuthorityClient, cluster: string) {
 
 /** Waits until the arbiter hears a node of the sync set, or has listened in vain for `lostAfterMs`. One that has just started has heard nobody yet. */
 async function listen(client: AuthorityClient, cluster: string) {
-  const found = await lookUntil(LISTENS_WITHIN_MS, async (waitedMs) => {
+  const found = await lookUntil(LISTENS_WITHIN_MS, async () => {
     const { state, heard } = await founded(client, cluster)
-    // Asked second, so that a restart between the two questions shows. An earlier version has listened for as long as it has answered.
-    const { masterHeardMs, listenedMs = waitedMs, shortLogs = [] } = await client.explain(cluster)
+    // Asked second, so that a restart between the two questions shows.
+    const { masterHeardMs, listenedMs, shortLogs = [] } = await client.explain(cluster)
     // Another node may hear a master that does not reach the arbiter itself.
     const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
     const running = [

@@ -56,7 +56,7 @@ export async function roll(cluster: string, options: RollOptions): Promise<void>
     })
   }
   await withArbiter(async ({ client: arbiter }) => {
-    const { members, quarantine = [] } = (await founded(arbiter, cluster)).state
+    const { members, quarantine } = (await founded(arbiter, cluster)).state
     const retired = [...members.filter(({ revoked }) => revoked), ...quarantine.filter(({ evicted }) => evicted)]
     const urls = namedUrls(url)
     return Hosts.open({

@@ -40,10 +40,7 @@ function planned({ switchover }: RegistryView): string | null {
   return `the switchover that ${switchover.by} has planned for ${isoDate(switchover.at)} (${JSON.stringify(switchover.why)})`
 }
 
-/**
- * The arbiter refuses a time in the past and names both clocks. One of an earlier version would switch at once, and one that cannot be reached says
- * nothing.
- */
+/** The arbiter refuses a time in the past and names both clocks. One that cannot be reached says nothing. */
 async function refusePast(
   client: AuthorityClient,
   cluster: string,

@@ -1,8 +1,6 @@
 /** `baton application` (LE38): which module is in force, what the members have voted for, and which nodes have it. */
 
-import { BatonError } from '@baton/shared/base/errors'
 import type { Hash } from '@baton/shared/base/ids'
-import type { ApplicationStatus, NodeStatus } from '../../api/node-service.ts'
 import type { Surveyed } from '../../operator/status/survey.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
@@ -10,11 +8,11 @@ import type { Options } from './commands.ts'
 import { askIdleMs, comingLines } from './module-plan.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
 
-/** @throws BatonError UNREACHABLE, PROTOCOL_VERSION */
+/** @throws BatonError UNREACHABLE */
 export async function applicationShow({ url, json = false }: Options['application']['show']): Promise<void> {
   const { urls, status, nodes } = await surveyNodes(url)
   const { height } = status
-  const { agreed, votes, first } = applicationOf(status)
+  const { agreed, votes, first } = status.application
   const inForce = agreed.findLast(({ from }) => from <= height + 1)
   const named = [...agreed.filter(({ from }) => from >= (inForce?.from ?? 0)), ...Object.values(votes)]
   const modules = [...new Set(named.map(({ module }) => module))].map((module) => ({
@@ -23,7 +21,7 @@ export async function applicationShow({ url, json = false }: Options['applicatio
   }))
   const firsts = Map.groupBy(
     nodes.filter(({ answer }) => answer?.status.application),
-    ({ answer }) => answer!.status.application!.first,
+    ({ answer }) => answer!.status.application.first,
   )
   if (json) return printJson({ height, inForce: inForce?.module ?? first, agreed, votes, modules })
   if (inForce !== undefined) print(`The module ${inForce.module} is in force since height ${inForce.from}.`)
@@ -48,18 +46,10 @@ export async function applicationShow({ url, json = false }: Options['applicatio
   print(`\n${formatTable([['MODULE', 'HAVE IT', 'LACK IT', 'UNKNOWN'], ...rows])}`)
 }
 
-/** @throws BatonError PROTOCOL_VERSION */
-function applicationOf({ node, application }: NodeStatus): ApplicationStatus {
-  if (application !== undefined) return application
-  throw new BatonError('PROTOCOL_VERSION', `${node} is older than 0.4.0, and knows no agreed modules`, {
-    remedy: 'upgrade it first (docs/upgrade/upgrades.md)',
-  })
-}
-
 export function holdersOf(module: Hash, nodes: readonly Surveyed[]) {
   const that = (has: boolean | null) =>
     nodes
-      .filter(({ answer }) => (answer && (answer.status.application?.installed.includes(module) ?? false)) === has)
+      .filter(({ answer }) => (answer && (answer.status.application.installed.includes(module) ?? false)) === has)
       .map(({ node }) => node)
   return { have: that(true), lack: that(false), unknown: that(null) }
 }

@@ -22,7 +22,6 @@ import {
   refusePostponing,
   whenLine,
 } from './module-plan.ts'
-import { OLD_PROGRAM } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
 
@@ -40,7 +39,7 @@ export async function applicationVote(file: string, options: Options['applicatio
   const genesis = loadGenesis(options.genesis)
   const { hash: module } = readModuleFile(file)
   const { urls, status, nodes } = await surveyUntilLoaded(options.url, module, yes)
-  const { version } = status.rules ?? OLD_PROGRAM
+  const { version } = status.rules
   if (version < 4) {
     throw new BatonError(
       'BAD_REQUEST',
@@ -50,7 +49,7 @@ export async function applicationVote(file: string, options: Options['applicatio
       },
     )
   }
-  const agreed = status.application?.agreed ?? []
+  const agreed = status.application.agreed
   refusePostponing(agreed, status.height, { module, from: at as Height })
   // The ledger refuses a vote that comes after the agreement, and says so.
   const isAgreed = agreed.some((one) => one.module === module && one.from === at)

@@ -3,7 +3,6 @@
 import { type Command, Option, type OptionValues } from 'commander'
 import { URL_HELP } from '../../client/node-urls.ts'
 import { proposing } from '../members/commands.ts'
-import { addEvictAndClear } from '../operate/commands.ts'
 import {
   collect,
   duration,
@@ -108,7 +107,6 @@ function addNode(program: Command) {
     .option(...DRY_RUN)
     .option(...YES)
   send.action(lazy(async () => (await import('./node-send.ts')).noticeSend))
-  addEvictAndClear(node)
   return { list, certify, revoke, replaceKey, send }
 }
 

@@ -5,12 +5,11 @@ import { withNetwork } from '../../client/with-network.ts'
 import { print, printJson, printLines } from '../../platform/program/command-io.ts'
 import { formatTable } from '../../platform/text/table.ts'
 import type { Options } from './commands.ts'
-import { OLD_PROGRAM } from './rules/check-vote.ts'
 
 /** @throws BatonError UNREACHABLE */
 export async function rulesShow({ url, json = false }: Options['rules']['show']): Promise<void> {
   await withNetwork({ url }, async (client) => {
-    const { node, height, rules = OLD_PROGRAM } = await client.status()
+    const { node, height, rules } = await client.status()
     if (json) return printJson({ node, height, ...rules })
     printLines(`Version ${rules.version} of the ledger rules is in force at height ${height}.`)
     printLines(`The program of ${node} knows version ${rules.known}.`)

@@ -3,18 +3,15 @@
 import { BatonError } from '@baton/shared/base/errors'
 import type { PublicKey } from '@baton/shared/base/ids'
 import { quorum } from '@baton/shared/base/quorum'
-import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
-import { nullFor } from '../../client/proof-source.ts'
 import { withNetwork } from '../../client/with-network.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { ownersOf } from '../../setup/identity/known-notices.ts'
 import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import type { Options } from './commands.ts'
-import { checkHeight, checkPrograms, OLD_PROGRAM } from './rules/check-vote.ts'
-import { describeOldClients, oldClients } from './rules/old-clients.ts'
+import { checkHeight, checkPrograms } from './rules/check-vote.ts'
 import { signVote } from './rules/sign-vote.ts'
 import { surveyNodes } from './rules/survey-nodes.ts'
 
@@ -28,11 +25,8 @@ export async function rulesVote(version: number, options: Options['rules']['vote
   const { urls, status, nodes } = await surveyNodes(options.url)
   checkHeight(version, at, yes, status)
   checkPrograms(version, yes, nodes)
-  const bringsBranches = version >= 4 && (status.rules ?? OLD_PROGRAM).version < 4
-  const clients = bringsBranches ? await withNetwork({ url: urls }, oldClients) : undefined
-  if (clients !== undefined && !json) print(describeOldClients(clients))
   if (options.dryRun === true) {
-    if (json) return printJson({ dryRun: true, version, at, oldClients: clients })
+    if (json) return printJson({ dryRun: true, version, at })
     return print(
       `dry run: the nodes allow a vote for version ${version} from height ${at} on. Nothing was signed or sent.`,
     )
@@ -42,17 +36,17 @@ export async function rulesVote(version: number, options: Options['rules']['vote
   const vote = await signVote(put, factsOf(status, genesis), owners, await ownerSigner(options))
   await withNetwork({ url: urls }, async (client) => {
     await checkMinter(client, vote.key)
-    const voters = await votersOf(client, genesis)
+    const voters = (await client.members()).set.voters.length
     const { id, height, receipt } = await client.submit(vote.transaction.bytes)
     if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
     const { cluster } = vote
-    const { named } = status.rules ?? OLD_PROGRAM
+    const { named } = status.rules
     const others = Object.entries(named).filter(
       ([name]) => name.startsWith(`${version}/`) && name !== `${version}/${cluster}`,
     )
     const same = 1 + others.filter(([, wanted]) => wanted === at).length
     const needed = quorum(voters)
-    if (json) return printJson({ id, height, cluster, version, at, same, needed, oldClients: clients })
+    if (json) return printJson({ id, height, cluster, version, at, same, needed })
     print(`${cluster} has voted for version ${version} of the ledger rules from height ${at} on (block ${height}).`)
     print(`${same} of ${voters} members have voted for this height, and ${needed} are needed.`)
     if (same >= needed && height < at) print(`So version ${version} begins at height ${at}.`)
@@ -61,12 +55,6 @@ export async function rulesVote(version: number, options: Options['rules']['vote
         print(`${name.slice(2)} has voted for height ${wanted}: only votes for the same height count together.`)
     }
   })
-}
-
-/** A node before 0.3.0 does not know the question, and runs only while the members are those of genesis. */
-async function votersOf(client: BatonClient, genesis: Genesis): Promise<number> {
-  const members = await client.members().catch(nullFor('NOT_FOUND'))
-  return (members?.set.voters ?? genesis.clusters).length
 }
 
 /** A new owner key has no vote before a transaction has made it the minter (LE13). */

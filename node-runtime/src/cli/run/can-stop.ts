@@ -1,7 +1,7 @@
 /** `baton can-stop`. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BatonError, commandCode } from '@baton/shared/base/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import { Endpoint } from '../../client/endpoint.ts'
@@ -28,7 +28,7 @@ export async function canStop({ url, wait = 0, look = false, json = false }: Opt
   const endpoint = new Endpoint(normalizeUrl(urls[0]!, tls === undefined ? 'http' : 'https'), options)
   const told = await awaitYes(endpoint, !look, wait, json).finally(() => endpoint.close())
   if (json) printJson(told)
-  if (!told.canStop) throw new BatonError(commandCode('CANNOT_STOP'), `${told.node} cannot stop now: ${told.why}`)
+  if (!told.canStop) throw new BatonError('CANNOT_STOP', `${told.node} cannot stop now: ${told.why}`)
   if (!json) printLines(`${told.node} can stop now${look ? '' : ', and has the turn for a minute'}`)
 }
 
@@ -46,15 +46,6 @@ async function awaitYes(
       if (isLast || !(error instanceof BatonError) || !['UNREACHABLE', 'BUSY'].includes(error.code)) throw error
       return error.message
     })
-    if (told === null) {
-      throw new BatonError(
-        'PROTOCOL_VERSION',
-        `the node at ${endpoint.url} runs a version before 0.4.0, and cannot tell`,
-        {
-          remedy: 'use baton explain, or restart the cluster with baton roll',
-        },
-      )
-    }
     if (typeof told !== 'string' && (told.canStop || isLast)) return told
     const why = typeof told === 'string' ? told : told.why!
     if (why !== said && !isQuiet) printAside(`waiting, because ${why}`)

@@ -18,7 +18,7 @@ const LEVELS_MAX = 64
 export const CONTEXT = 'https://www.w3.org/ns/credentials/v2'
 const UNDEFINED_TERMS = 'https://www.w3.org/ns/credentials/undefined-terms/v2'
 const STATUS_TYPE = 'BitstringStatusListEntry'
-/** As version 0.3.0 wrote it, which no other verifier knows. */
+/** Credentials of earlier versions have this type. */
 const LEGACY_STATUS_TYPE = 'BatonStatusListEntry'
 const STATUSES_MAX = 16
 
@@ -32,12 +32,10 @@ export interface Claims {
   readonly validUntil?: string | undefined
 }
 
-/** Where verifiers find the status of a credential. At most one of them. */
+/** Where verifiers find the status of a credential. */
 export interface StatusOptions {
   /** Where the issuer publishes the result of `signStatusList`. Default: the DID URL that `resolveStatusList` reads. */
   readonly statusUrl?: string | undefined
-  /** For a verifier of Baton 0.3.0. Verifiers other than Baton then see no revocation. */
-  readonly legacyStatus?: boolean | undefined
 }
 
 export type Refusal =
@@ -159,9 +157,8 @@ export function payloadOf(
 }
 
 /** Its id says that it stands for a bit on the ledger, wherever the list is published. */
-function entryOf(id: Identifier, number: number, { statusUrl = id.statusUrl, legacyStatus }: StatusOptions): object {
+function entryOf(id: Identifier, number: number, { statusUrl = id.statusUrl }: StatusOptions): object {
   const bit = { statusPurpose: 'revocation', statusListIndex: String(number) }
-  if (legacyStatus) return { type: LEGACY_STATUS_TYPE, ...bit }
   return { id: `${id.statusUrl}#${number}`, type: STATUS_TYPE, ...bit, statusListCredential: statusUrl }
 }
 

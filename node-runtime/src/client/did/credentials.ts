@@ -61,12 +61,7 @@ export interface VerifiedCredential {
 }
 
 const nameSchema = z.strictObject({ issuer: z.string(), number: numberSchema })
-const statusSchema = z
-  .strictObject({ statusUrl: statusUrlSchema.optional(), legacyStatus: z.boolean().optional() })
-  .refine(({ statusUrl, legacyStatus }) => statusUrl === undefined || !legacyStatus, {
-    path: ['statusUrl'],
-    message: 'has no effect with the legacy status',
-  })
+const statusSchema = z.strictObject({ statusUrl: statusUrlSchema.optional() })
 const verifySchema = takes.STATE_OPTIONS.extend({ issuer: z.string(), at: z.int().min(0).optional() })
 
 /**
@@ -82,7 +77,7 @@ export async function issueCredential(
   options: StatusOptions = {},
 ): Promise<string> {
   checked(takes.signingKey(key), key, 'key')
-  const { issuer, number } = checkedFields(nameSchema, name, '', ['statusUrl', 'legacyStatus'])
+  const { issuer, number } = checkedFields(nameSchema, name, '', ['statusUrl'])
   const id = readIdentifier(issuer)
   const payload = payloadOf(id, number, claims, Date.now(), checkedFields(statusSchema, options, 'options'))
   requireSigner(await resolveAt(client, id, {}, {}), key)

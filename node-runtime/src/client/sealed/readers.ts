@@ -122,7 +122,7 @@ export async function recipientsOf(
 /** With `genesis`, the client computes the hash itself. @throws BatonError BAD_REQUEST */
 export async function genesisOf(client: BatonClient, options: CallOptions = {}): Promise<Hash> {
   const { genesis, rules } = await client.chainFacts(takes.callOptionsIn(options))
-  if (genesis !== null && rules >= 2) return genesis
+  if (rules >= 2) return genesis
   throw new BatonError('BAD_REQUEST', 'sealed records need version 2 of the ledger rules', {
     remedy: 'see `baton rules` for how the members agree on a new version',
   })

@@ -4,10 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Instant, NodeId } from '@baton/shared/base/ids'
+import type { Instant } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import { stateInChain } from '@baton/shared/core/mastership/signer/sign-chains'
-import type { SignerView } from '@baton/shared/core/mastership/signer/sign-gate'
 import {
   describeObjection,
   LAST_ROUND,
@@ -23,7 +22,6 @@ import { isTakingOver } from '@baton/shared/core/node/mastership/takeover'
 import { hasFenced, neverSignsAlone } from '@baton/shared/core/node/recovery/fence'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Fork, SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
-import { SIGN_CHAINS_SINCE, SIGNED_ROUND_SINCE } from '@baton/shared/formats/peer-messages'
 import { deleteFork, readFork } from './cometbft/fork-file.ts'
 import { chainInFile, homeAt, signedInFile } from './cometbft/home.ts'
 import { deleteOrder, readOrder } from './cometbft/order-file.ts'
@@ -41,8 +39,6 @@ export interface ClusterSignerPorts {
   readonly behind: () => string | null
   readonly isStalled: () => boolean
   readonly chain: () => Promise<SignedChain>
-  /** The protocol version of the link with a node; null if there is no link. */
-  readonly protocolOf: (node: NodeId) => number | null
   readonly now: () => Instant
   readonly log: Pick<Log, 'warn'>
 }
@@ -66,7 +62,6 @@ export class ClusterSigner {
       isStalled,
       order: () => readOrder(dataFolder),
       fork: () => readFork(dataFolder),
-      chainIdBlockers: () => this.#nodesBefore(SIGN_CHAINS_SINCE),
       signedInFile: (chain) =>
         chain === undefined || chainInFile(homeAt(home)) === chain ? signedInFile(homeAt(home)) : null,
       wallClock: () => Date.now(),
@@ -145,7 +140,7 @@ export class ClusterSigner {
    * the timestamp that will be signed
    */
   async ask(request: SignRequest, beforeLogWrite?: (date: Uint8Array) => void): Promise<SignAnswer> {
-    const work = this.#gate.answer(this.#mayBeginToKeepRound() ? { ...request, mayKeepRound: true } : request)
+    const work = this.#gate.answer(request)
     let next = work.next()
     while (next.done !== true) {
       const date = next.value.kind === 'sign' && beforeLogWrite !== undefined ? this.#allowedDate(request) : null
@@ -165,12 +160,6 @@ export class ClusterSigner {
     return decision.kind === 'repeat' ? decision.date : decision.kind === 'sign' ? request.date : null
   }
 
-  #mayBeginToKeepRound(): boolean {
-    if (signStateOf(this.#ports.state()).earlier !== undefined) return false
-    const { older, away } = this.#nodesBefore(SIGNED_ROUND_SINCE)
-    return older.length + away.length === 0
-  }
-
   #orderedFork(): Fork | null {
     return ifReadable(() => readFork(this.#ports.dataFolder))
   }
@@ -180,19 +169,6 @@ export class ClusterSigner {
     return order !== null && isForChain(order, this.#orderedFork()?.to ?? signStateOf(this.#ports.state()).chain)
       ? order
       : null
-  }
-
-  /** The other nodes that speak, or may speak, an earlier version of the peer protocol. */
-  #nodesBefore(version: number): ReturnType<SignerView['chainIdBlockers']> {
-    const { protocolOf } = this.#ports
-    const { restart, election, config } = this.#ports.state()
-    const nodes = [...new Set([...restart.nodes, ...election.peers.keys()])].filter(
-      (node) => node !== config.election.node && !election.revoked.has(node),
-    )
-    return {
-      older: nodes.filter((node) => (protocolOf(node) ?? version) < version),
-      away: nodes.filter((node) => protocolOf(node) === null),
-    }
   }
 
   async #perform(task: SignTask): Promise<unknown> {

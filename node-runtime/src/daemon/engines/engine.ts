@@ -101,7 +101,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   }
   const linked = () => node.links().open()
   const stranded = () => engine.stranded?.()
-  const peers = new PeerEngines({ state, send, refused, linked, cluster, own: report, stranded, heard, now: clock.now })
+  const peers = new PeerEngines({ send, refused, linked, cluster, own: report, stranded, heard, now: clock.now })
   const reports = (): readonly NodeEngine[] => {
     const own = report()
     return own === undefined ? [] : [{ node: config.node, ...own }, ...peers.reports()]

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
-import { ENGINE_KEY_SINCE, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import type { KeyFile } from './cometbft/key-file.ts'
 
@@ -47,8 +47,7 @@ export class SharedKey {
     const { signal } = this.#stopped
     while (!file.exists() && !hasShare() && !signal.aborted) {
       this.#isAwaited = true
-      for (const { node, protocol } of this.#clusterPeers())
-        if (protocol >= ENGINE_KEY_SINCE) send(node, { t: 'wantEngineKey' })
+      for (const { node } of this.#clusterPeers()) send(node, { t: 'wantEngineKey' })
       await sleep(REQUEST_EVERY_MS, undefined, { signal }).catch(() => undefined)
     }
     this.#isAwaited = false

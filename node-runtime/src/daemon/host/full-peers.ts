@@ -1,16 +1,12 @@
 /** LM7: the nodes of a cluster tell each other whether their disks are full, so that the master is one that takes transactions. */
 
 import type { NodeId } from '@baton/shared/base/ids'
-import { ROOM_SINCE } from '@baton/shared/formats/peer-messages'
 import type { Node } from '../node.ts'
 import type { DiskRoomWatch } from './disk-room.ts'
 
 const TELL_MS = 1_000
 
-/**
- * Returns whether this node, or one of its cluster, is full. A node of an earlier version cannot say, and has the same chain, so it counts as full
- * whenever this node is. As master it would take transactions until its disk ends it.
- */
+/** Returns whether this node, or one of its cluster, is full. A node without a link has the same chain, so it counts as full whenever this node is. */
 export function watchFullPeers(node: Node, disk: Pick<DiskRoomWatch, 'isFull'>): (node: NodeId) => boolean {
   const { config, links, send } = node
   const full = new Set<NodeId>()
@@ -32,8 +28,5 @@ export function watchFullPeers(node: Node, disk: Pick<DiskRoomWatch, 'isFull'>):
     told = disk.isFull
     for (const peer of ownCluster()) send(peer, { t: 'room', isFull: told })
   })
-  return (asked) => {
-    const tells = asked !== config.node && (links().protocolOf(asked) ?? 0) >= ROOM_SINCE
-    return tells ? full.has(asked) : disk.isFull
-  }
+  return (asked) => (links().isOpen(asked) ? full.has(asked) : disk.isFull)
 }

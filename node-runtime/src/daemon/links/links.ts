@@ -7,7 +7,6 @@ import type { Height, NodeId } from '@baton/shared/base/ids'
 import { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import { NAMED_BLOCKS_SINCE } from '@baton/shared/formats/peer-messages'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import { nameLookups } from '../../platform/program/name-lookups.ts'
 import { moduleAnswer } from '../chain/application/module-transfer.ts'
@@ -69,9 +68,7 @@ export function openLinks(node: Node, membership: Membership, twins: TwinWatch, 
     onProposed: (proposed) => mempool.proposed(proposed),
   })
   const inbox = new PeerInbox(node, verifier, endLink, named)
-  node.on('linkOpened', ({ node: peer, protocol, certificate }) => {
-    if (protocol >= NAMED_BLOCKS_SINCE) named.linkOpened(peer, certificate.site)
-  })
+  node.on('linkOpened', ({ node: peer, certificate }) => named.linkOpened(peer, certificate.site))
   node.on('linkClosed', (peer) => {
     wire.linkClosed(peer)
     named.linkClosed(peer)

@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { beyondOwnQueues } from '@baton/shared/base/peer-queues'
 import type { LinkObjection } from '@baton/shared/core/membership/links'
 import type { LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
-import { NAMED_BLOCKS_SINCE, PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
@@ -54,8 +54,8 @@ export interface PeerLinksOptions {
   /** ID2, ID8: why a certificate is refused although it verifies, or null. Default: never refused. */
   readonly objection?: (certificate: NodeCertificate) => LinkObjection | null
   readonly answer?: InboundOptions['answer']
-  /** ID9: identifies this process of the node. Without it, nothing is sent about the process, and the newest link of a pair wins. */
-  readonly instance?: () => ProcessInstance
+  /** ID9: identifies this process of the node. */
+  readonly instance: () => ProcessInstance
   /** MB40: the address statement of this node. */
   readonly ownAddress?: () => string
   /** MB42: the notices and proofs for a peer that does not know the member of this node. */
@@ -116,7 +116,7 @@ class TlsPeerLinks implements TlsLinks {
       admission: this.#admission,
       protocol: options.protocol ?? PEER_PROTOCOL,
       outside: options.outside,
-      instance: () => options.instance?.() ?? null,
+      instance: () => options.instance(),
       ownAddress: () => options.ownAddress?.(),
       statements: () => options.statements?.() ?? [],
       link: (node) => this.#links.get(node),
@@ -183,7 +183,7 @@ class TlsPeerLinks implements TlsLinks {
     this.#jobs.add({ firstMs: 0, everyMs: () => this.#silentMs() / LOOKS_PER_SILENCE }, () => this.#look())
     this.#jobs.start()
     this.#dialing.start()
-    if (this.#options.instance !== undefined) this.#questions.start()
+    this.#questions.start()
   }
 
   async stop(why?: string): Promise<void> {
@@ -220,9 +220,7 @@ class TlsPeerLinks implements TlsLinks {
   width(to: NodeId): LinkWidth | null {
     const link = this.#links.get(to)
     const width = link?.width() ?? null
-    return width !== null && link!.peer.protocol >= NAMED_BLOCKS_SINCE
-      ? { ...width, site: link!.peer.certificate.site }
-      : width
+    return width && { ...width, site: link!.peer.certificate.site }
   }
 
   roundTripMs(to: NodeId, pings?: number): number | null {

@@ -36,11 +36,10 @@ export function probeApis({ state, config, clock, job, links }: Node, probe = an
     const { members = [], syncSet = [] } = state().election.view ?? {}
     const others: readonly NodeId[] = syncSet.includes(config.node) ? syncSet : []
     const { peers } = state().election
-    // RL5: a probe takes the direct way, which has failed if the link goes through a relay. A master that serves goes on, to hold back a standby of 0.5.0.
-    const probesRelayed = isLeading(state()) && !isSilent(known.get(config.node))
+    // RL5: a probe takes the direct way, which has failed if the link goes through a relay.
     const relayed = links()
       .open()
-      .filter(({ relay }) => relay !== undefined && !probesRelayed)
+      .filter(({ relay }) => relay !== undefined)
     // A node that is down has no API either, and the election attends to that.
     const isProbed = (node: NodeId) =>
       others.includes(node) && peers.get(node)?.linkUp === true && !relayed.some((one) => one.node === node)

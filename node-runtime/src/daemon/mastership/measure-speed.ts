@@ -3,7 +3,6 @@
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
-import { VOTES_SEEN_SINCE } from '@baton/shared/formats/peer-messages'
 import { onDiskWait } from '../../platform/disk-wait.ts'
 import { PROBE_MS, ProcessorWait } from '../../platform/processor-wait.ts'
 import { PINGS } from '../../platform/round-trip.ts'
@@ -44,7 +43,6 @@ export function measureSpeed(
       isSignerSlow: engine.isSignerSlow(),
       isFull: isFull(node.config.node),
       unserved: unserved(),
-      older: peers.flatMap((peer) => (peer.protocol < VOTES_SEEN_SINCE ? peer.node : [])),
       engines: engine.reports(),
     })
   })

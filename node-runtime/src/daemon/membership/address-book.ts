@@ -1,6 +1,6 @@
 /**
- * Knows where the nodes of the network listen: from the configuration, and from what each node has signed (MB40). For nodes that sign nothing, because
- * they run an older program, the registry (own cluster) and the nodes of their cluster (other clusters) tell. An address proves nothing; TLS does (ID5).
+ * Knows where the nodes of the network listen: from the configuration, and from what each node has signed (MB40). For nodes whose statements have not
+ * arrived, the registry (own cluster) and the nodes of their cluster (other clusters) tell. An address proves nothing; TLS does (ID5).
  * Several clusters may claim one name: an admission or the certificate that was seen on a link decides, and until then their addresses are tried in turn.
  */
 

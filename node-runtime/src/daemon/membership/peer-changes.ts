@@ -3,7 +3,6 @@
 import type { Credential, Jws, NodeId } from '@baton/shared/base/ids'
 import { ChangeOffers, type HeldLines } from '@baton/shared/core/membership/exchange'
 import type { Members } from '@baton/shared/formats/peer-messages'
-import { CONTINUATIONS_SINCE } from '@baton/shared/formats/peer-messages'
 import type { LinkedPeer, PeerLinks } from '@baton/shared/wire/peer-links'
 import type { Node } from '../node.ts'
 
@@ -23,11 +22,11 @@ export class PeerChanges {
 
   constructor(ports: PeerChangesPorts) {
     this.#ports = ports
-    this.#offers = new ChangeOffers(ports.notices, ({ protocol }) => protocol >= CONTINUATIONS_SINCE)
+    this.#offers = new ChangeOffers(ports.notices)
   }
 
   linkOpened(link: LinkedPeer): void {
-    for (const message of this.#offers.announcement(link)) this.#ports.send(link.node, message)
+    for (const message of this.#offers.announcement()) this.#ports.send(link.node, message)
   }
 
   /** This node has got a further proof. */

@@ -23,7 +23,7 @@ export function answerCanStop(
   ownObstacle: () => string | null = () => null,
   isFrozen: () => boolean = () => false,
 ): AskToStop {
-  const { config, state, clock, send, links, log, notices, carried } = node
+  const { config, state, clock, send, log, notices, carried } = node
   const questions = new Pending<string | null, NodeId>()
   const faultsOf = exchangeFaults(node)
   let requests = 0
@@ -63,10 +63,8 @@ export function answerCanStop(
     if (own !== null) return own
     const master = state().election.own?.node
     if (master === undefined || master === config.node) return judge(config.node, takesTurn)
-    if (links().protocolOf(master) === null) return `this node has no link with its master ${master}`
     const request = ++requests
-    if (!send(master, { t: 'canStop', request, takesTurn }))
-      return `the master ${master} runs a version before 0.4.0, and cannot tell`
+    if (!send(master, { t: 'canStop', request, takesTurn })) return `this node has no link with its master ${master}`
     return questions.wait(request, master, { ms: ANSWER_MS, late: () => `the master ${master} does not answer` })
   }
 

@@ -217,7 +217,7 @@ export function quarantineOf({ election, config }: NodeState): QuarantineView | 
   const { view } = election
   const { node } = config.election
   if (view === null || !view.bars.includes(node)) return null
-  return view.quarantine?.find((barred) => barred.node === node) ?? unnamed(node)
+  return view.quarantine.find((barred) => barred.node === node) ?? unnamed(node)
 }
 
 function explainBar({ cause, why, order, evicted, verified }: QuarantineView): string {

@@ -6,7 +6,6 @@ import { stillCounts } from '@baton/shared/core/mastership/registry/eligibility/
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
 import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
-import { POLICY_SINCE } from '@baton/shared/formats/peer-messages'
 import {
   type ClusterFacts,
   type Dialer,
@@ -33,7 +32,7 @@ export function nodeOverview(host: Node, sources: ServiceSources, isLinking: boo
   const { lastBlockMsAgo, stands } = readStatus('chain')!
   const linked = linkedNodes(host, sources)
   const split = readStatus('split') ?? null
-  const unlinked = (readStatus('peers').unreached ?? []).flatMap(({ node, runs }) => (runs === true ? node : []))
+  const unlinked = readStatus('peers').unreached.flatMap(({ node, runs }) => (runs === true ? node : []))
   const beyond = [...unlinked, ...(split === null || split.state === 'side-lost' ? [] : split.running)]
   const otherResults = stands === null ? undefined : sources.chain.otherResults()
   // RC5: a node that has fetched given-up blocks since needs another rebuild.
@@ -109,7 +108,7 @@ function dialersOf({ config, readStatus }: Node, { membership }: ServiceSources)
 }
 
 function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
-  const { config, clock, links, alerts } = host
+  const { config, clock, alerts } = host
   const state = host.state()
   const { election } = state
   const isSelf = node === config.node
@@ -130,8 +129,7 @@ function see(host: Node, { engine }: ServiceSources, node: NodeId): SeenNode {
     host.notices.revocations.names(config.cluster, node)
   const obstacles = namesOf({ revoked: election.revoked.has(node) || isListedRevoked, restarted, unelectable })
   const report = engine.reports().find((one) => one.node === node)
-  const told = (links().protocolOf(node) ?? 0) >= POLICY_SINCE ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
-  const policyNumber = isSelf ? (election.config.change?.sequence ?? 0) : told
+  const policyNumber = (isSelf ? election.config.change : peer?.heartbeat?.policy)?.sequence ?? 0
   return {
     up,
     height,

@@ -5,7 +5,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { isFault } from '@baton/shared/insight/well'
 import type { Node } from '../node.ts'
 
-/** Returns the faults that another node has and this one has not. A node before 0.5.0 tells none. */
+/** Returns the faults that another node has and this one has not. */
 export function exchangeFaults(node: Node): (peer: NodeId) => readonly string[] {
   const { state, send, alerts } = node
   const raised = new Set<string>()

@@ -71,10 +71,10 @@ function overwrites(data: unknown): boolean {
   return ((data as { readonly version?: number } | undefined)?.version ?? 1) > 1
 }
 
-/** A node that started from a snapshot may lack the first blocks; one of 0.2.0 then says NOT_FOUND. @throws BatonError NOT_HERE */
+/** A node that started from a snapshot may lack the first blocks. @throws BatonError NOT_HERE */
 export async function requireWholeChain(client: BatonClient): Promise<void> {
   if ((await client.status()).height === 0) return
-  if ((await client.block(1).catch(nullFor('NOT_FOUND', 'NOT_HERE'))) === null) {
+  if ((await client.block(1).catch(nullFor('NOT_HERE'))) === null) {
     throw new BatonError('NOT_HERE', 'this node lacks the first blocks, so it cannot find all that an account holds', {
       remedy:
         'give --url of a node that has the whole chain, or an archive as `from` under [history]. `baton account move` also takes --asset and --record',

@@ -26,7 +26,7 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
   }
   const ask = async (): Promise<void> => {
     try {
-      const why = (await client.status({ retryForMs: told === 'silence' ? ROUND_MS : LOOK_MS })).chain?.stands?.why
+      const why = (await client.status({ retryForMs: told === 'silence' ? ROUND_MS : LOOK_MS })).chain.stands?.why
       if (why === undefined) told = null
       else tell('stall', `the transactions wait, because the chain has stalled: ${why}`)
     } catch (error) {
@@ -76,7 +76,7 @@ export async function withChain(error: unknown, client: StatusClient, goOn: stri
 
 async function whyStalled(client: StatusClient): Promise<string | null> {
   try {
-    return (await client.status({ retryForMs: ROUND_MS })).chain?.stands?.why ?? null
+    return (await client.status({ retryForMs: ROUND_MS })).chain.stands?.why ?? null
   } catch {
     return null
   }

@@ -106,7 +106,7 @@ async function inFlightOfFormat2(
   for (const [id, { until, orders }] of open) {
     const head = {
       network: facts.network,
-      genesis: facts.genesis!,
+      genesis: facts.genesis,
       sender: signer,
       nonce: `${run}-${orders[0]}`,
       until,
@@ -116,7 +116,7 @@ async function inFlightOfFormat2(
         ? unfinished.map((line) => [line])
         : [unfinished.filter(({ order }) => orders.includes(order))]
     const same = candidates
-      .filter((lines) => facts.genesis !== null && !needsFormat1(lines.flatMap(({ actions }) => actions)))
+      .filter((lines) => !needsFormat1(lines.flatMap(({ actions }) => actions)))
       .map((lines) => asSent({ ...head, actions: lines.flatMap(({ actions }) => actions) } as AnyTransaction, lines))
       .find(({ sent }) => sent === id)
     if (same !== undefined) found.push(same)

@@ -20,10 +20,7 @@ export interface Submitter extends Pick<ChainFacts, 'network' | 'genesis'> {
 
 /** `FILE.progress`, unless that belongs to another submission. */
 export function ownProgress(input: string, submitter: Submitter): string {
-  const [key, network] = [
-    submitter.signer?.slice(0, 8) ?? 'signed',
-    submitter.genesis?.slice(0, 8) ?? submitter.network,
-  ]
+  const [key, network] = [submitter.signer?.slice(0, 8) ?? 'signed', submitter.genesis.slice(0, 8) ?? submitter.network]
   const files = [`${input}.progress`, `${input}.${key}.progress`, `${input}.${key}.${network}.progress`]
   const usable = files.filter((file) => otherIn(readHeader(file), submitter) === null)
   return usable.find((file) => existsSync(file)) ?? usable[0] ?? files[0]!

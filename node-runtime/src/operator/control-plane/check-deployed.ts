@@ -12,13 +12,12 @@ import { asked, type Finding, inWords } from './finding.ts'
 import { whyNoWorkerd } from './host-libc.ts'
 import { nodeNeeds } from './node-needs.ts'
 
-/** Version 0.1.0 names only the first two. */
 const healthSchema = z.object({
   network: z.string(),
   genesis: z.string(),
-  version: z.string().optional(),
-  authorityKey: z.string().optional(),
-  now: z.int().optional(),
+  version: z.string(),
+  authorityKey: z.string(),
+  now: z.int(),
   location: z.string().nullish(),
 })
 type Health = z.infer<typeof healthSchema>
@@ -53,7 +52,7 @@ export function hostFindings(deployed: readonly Finding[], why = whyNoWorkerd())
   return [{ what: 'this host', ok: answers, detail: `cannot run a control plane itself: ${why}` }]
 }
 
-function versionFinding({ version = 'an earlier one' }: Health, own: string): Finding {
+function versionFinding({ version }: Health, own: string): Finding {
   return { what: 'version', ok: true, detail: version === own ? version : `${version}; this command is ${own}` }
 }
 
@@ -66,13 +65,11 @@ function genesisFinding(health: Health, genesis: Genesis): Finding {
 
 /** The control plane refuses to start with a key that neither genesis nor enough owners accept. */
 function keyFinding({ authorityKey }: Health, { authorityKeys }: Genesis): Finding {
-  if (authorityKey === undefined) return { what: 'authority key', ok: true, detail: 'accepted' }
   const from = authorityKeys.includes(authorityKey as never) ? 'in genesis' : 'accepted by the owners'
   return { what: 'authority key', ok: true, detail: `${authorityKey}, ${from}` }
 }
 
 function clockFinding({ now }: Health, here: number): Finding {
-  if (now === undefined) return { what: 'clock', ok: true, detail: 'not reported' }
   const seconds = Math.round((now - here) / 100) / 10
   const detail = `${Math.abs(seconds)} s ${seconds < 0 ? 'behind' : 'ahead of'} this host`
   if (Math.abs(now - here) <= LIMITS.clockOffMs) return { what: 'clock', ok: true, detail }
@@ -95,7 +92,7 @@ const listed = z
   .default([])
 const listedSchema = z.object({ masters: listed, former: listed, running })
 const registrySchema = z.object({ policy: z.int(), running })
-/** A control plane before 0.7.0, which is checked before its upgrade, shows its registries to everybody. */
+/** A control plane of 0.6.0, which is checked before its upgrade, shows its registries to everybody. */
 const publicRegistrySchema = z
   .object({ state: z.object({ policy: z.int().optional() }).nullish(), running })
   .transform(({ state, ...rest }) => ({ ...rest, policy: state?.policy ?? 0 }))

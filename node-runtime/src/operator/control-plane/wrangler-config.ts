@@ -1,6 +1,7 @@
 /** The wrangler.toml of a network's control plane. */
+
 import { parse } from 'smol-toml'
-import { isLoopback } from '../../platform/sockets/address.ts'
+import { bareHost, isLoopback } from '../../platform/sockets/address.ts'
 import { COMPATIBILITY_DATE } from './miniflare-options.ts'
 import { GENESIS_FILE, MAIN_MODULE } from './worker-modules.ts'
 
@@ -31,7 +32,7 @@ export function secretsText(authorityKeyJwk: string): string {
 export function localAddressOf(authorityUrl: string): { readonly ip: string; readonly port: number } | null {
   const { protocol, hostname, port } = new URL(authorityUrl)
   if (protocol !== 'http:' || !isLoopback(hostname)) return null
-  return { ip: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) }
+  return { ip: bareHost(hostname), port: Number(port || 80) }
 }
 
 export function wranglerConfig(options: WranglerOptions): string {

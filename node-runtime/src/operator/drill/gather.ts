@@ -24,10 +24,8 @@ export async function gatherEvidence(access: Access, journal: Journal): Promise<
   return { plan, key, keyProof, steps: journal.steps, records, results: { height, nodes } }
 }
 
-/** For a proof that has to wait for the next block: a node of 0.2.0 makes one only with its heartbeat. */
-export function proofTime({ trusted }: Access): { readonly retryForMs: number } {
-  return { retryForMs: trusted.genesis.heartbeatBlockMs + CATCH_UP_MS }
-}
+/** For a proof that has to wait for the next block. */
+export const PROOF_TIME = { retryForMs: CATCH_UP_MS }
 
 async function recordOf(access: Access, journal: Journal, at: number): Promise<ClusterRecord> {
   const { plan, steps, beginning } = journal
@@ -36,7 +34,7 @@ async function recordOf(access: Access, journal: Journal, at: number): Promise<C
   const { probes, unanswered } = journal.probesOf(at)
   const client = access.client(urlsOf(plan, part, beginning.addresses))
   const prove = (...[subject, fresh]: Parameters<BatonClient['proof']>) =>
-    client.proof(subject, { ...proofTime(access), ...fresh }).then(
+    client.proof(subject, { ...PROOF_TIME, ...fresh }).then(
       ({ text }) => text,
       () => null,
     )

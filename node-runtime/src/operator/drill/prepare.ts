@@ -71,7 +71,7 @@ async function nodeRefusal(access: Access, node: string, addresses: readonly Nod
   if (typeof status === 'string') {
     return `This command does not reach the API of ${node}: ${status}. If it asks for a token, set BATON_API_TOKEN_FILE and name the node with --url.`
   }
-  if (status.genesis === undefined || status.genesis === genesisHash(sha256, access.trusted.genesis)) return null
+  if (status.genesis === genesisHash(sha256, access.trusted.genesis)) return null
   throw new BatonError('GENESIS_INVALID', `${node} has another genesis document than the one of --genesis`, {
     remedy: 'give genesis.json of the network that you drill',
   })

@@ -6,7 +6,7 @@ import { type Access, urlsOf } from './access.ts'
 import { GaveUp, goAway, hold } from './away.ts'
 import { WayBack } from './back.ts'
 import { type Cause, stepOfKind } from './format.ts'
-import { proofTime } from './gather.ts'
+import { PROOF_TIME } from './gather.ts'
 import type { Beginning, Journal } from './journal.ts'
 import type { Prepared } from './prepare.ts'
 import { Prober } from './prober.ts'
@@ -34,12 +34,12 @@ export async function beginDrill(
     const firsts = await Promise.all(
       probers.map(async (prober, at) => {
         const probe = await prober.next(inTime)
-        const { text } = await prober.client.proof({ transaction: probe.id }, proofTime(access))
+        const { text } = await prober.client.proof({ transaction: probe.id }, PROOF_TIME)
         return { probe, proof: text, lastEvent: lastEvents[at] ?? null }
       }),
     )
     const key = signer.publicKey
-    const { text: keyProof } = await probers[0]!.client.proof({ query: `key/${key}` }, proofTime(access))
+    const { text: keyProof } = await probers[0]!.client.proof({ query: `key/${key}` }, PROOF_TIME)
     return { beginning: { plan, key, keyProof, addresses: [...addresses], firsts }, probers }
   } catch (cause) {
     const why = cause === inTime.reason ? 'it has no answer within --max-outage' : messageOf(cause)

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
-import { votes, votingIn } from '@baton/shared/insight/voting'
+import { votes } from '@baton/shared/insight/voting'
 import type { NodeStatus } from '../../api/node-service.ts'
 import type { Access } from './access.ts'
 import type { Part } from './format.ts'
@@ -71,13 +71,13 @@ export class Arrival {
     if (master === undefined || master.node === this.#from) return [`No node has taken over from ${this.#from}.`]
     this.master = master
     const silent = problemLines(overview, (problem) => problem.broken && problem.cluster === cluster)
-    if (silent.length > 0 || engine === null || (await this.#engineVotes(master.node, facts))) return silent
+    if (silent.length > 0 || engine === null || (await this.#engineVotes(master.node))) return silent
     return [`The engine of ${master.node} has not been seen to vote yet.`]
   }
 
-  /** The overview may still have what the node reported as a standby, so the node itself is asked. One of 0.2.0 does not tell. */
-  async #engineVotes(master: string, facts: ClusterFacts): Promise<boolean> {
-    const { role, voting = votingIn(facts) } = await this.#statusOf(master)
+  /** The overview may still have what the node reported as a standby, so the node itself is asked. */
+  async #engineVotes(master: string): Promise<boolean> {
+    const { role, voting = null } = await this.#statusOf(master)
     if (role !== 'master' || voting === null || !votes(voting)) return false
     if (voting.chain === null) return true
     this.#engineHeight ??= voting.chain.height

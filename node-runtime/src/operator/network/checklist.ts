@@ -46,7 +46,7 @@ export async function checklist(sources: Sources, { authorityUrl }: SourcesOptio
       ? problemsOf(answer.health).map(({ code }) => `${node}: ${code}`)
       : `${node} runs ${answer.status.version}, which cannot tell what is open`
   })
-  const unreached = statuses.flatMap(({ peers }) => peers.unreached ?? []).map(({ node }) => node)
+  const unreached = statuses.flatMap(({ peers }) => peers.unreached).map(({ node }) => node)
   for (const name of new Set(unreached))
     if (!nodes.some(({ node }) => node === name))
       faults.push(`${name}: its peers do not reach it, and it was not asked`)

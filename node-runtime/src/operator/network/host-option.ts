@@ -1,7 +1,8 @@
 /** `--host`, as people type it. It is checked before anything is written or sent, because a join token may be valid only once. */
+
 import { isIPv4, isIPv6 } from 'node:net'
 import { BatonError } from '@baton/shared/base/errors'
-import { isWildcard } from '../../platform/sockets/address.ts'
+import { bareHost, isWildcard } from '../../platform/sockets/address.ts'
 
 const NAME = /^(?=.{1,253}$)[\p{L}\p{N}_-]+(?:\.[\p{L}\p{N}_-]+)*\.?$/u
 
@@ -11,7 +12,7 @@ const NAME = /^(?=.{1,253}$)[\p{L}\p{N}_-]+(?:\.[\p{L}\p{N}_-]+)*\.?$/u
  * @throws BatonError BAD_REQUEST
  */
 export function hostOption(text: string, places: readonly string[] = []): string {
-  const host = text.trim().replace(/^\[(.*)\]$/, '$1')
+  const host = bareHost(text.trim())
   const name = places.reduce((rest, place) => rest.replaceAll(place, 'x'), host)
   if (isWildcard(host)) throw refused(text, 'listens on every interface, and no other host can connect to it')
   if (isHost(name)) return host

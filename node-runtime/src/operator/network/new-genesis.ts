@@ -22,7 +22,7 @@ export interface NetworkTerms {
   readonly preferredSite?: string
   /** A site of the nodes, or `outside`. It is not part of genesis, because the control plane can move. */
   readonly controlPlaneSite?: string
-  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join; 2: those of 0.2.0; 3: those of 0.3.0. Default: the newest. */
+  /** LE19: the ledger rules with which the network begins. Default: the newest. Only tests ask for earlier ones. */
   readonly rules?: RulesVersion
   /** LE38: the name of the application, and the hash of its first module. Default: the built-in ledger. */
   readonly application?: { readonly name: string; readonly module: Hash }

@@ -13,7 +13,7 @@ export interface Running {
   readonly version: string
   /** Why it does not do its work now; null if it does. */
   readonly problem: string | null
-  /** The codes in its `/health`, and those of background work that has not succeeded yet. A pod before 0.5.0 does not tell. */
+  /** The codes in its `/health`, and those of background work that has not succeeded yet. */
   readonly alerts?: readonly string[] | undefined
 }
 

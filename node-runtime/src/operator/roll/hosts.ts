@@ -1,9 +1,9 @@
-/** Nodes on hosts of their own, which the operator's command restarts. They may run any released version. */
+/** Nodes on hosts of their own, which the operator's command restarts. */
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BatonError, commandCode, messageOf } from '@baton/shared/base/errors'
+import { BatonError, messageOf } from '@baton/shared/base/errors'
 import type { ListedNode } from '@baton/shared/formats/registry-view'
 import { votes } from '@baton/shared/insight/voting'
 import type { NodeStatus } from '../../api/node-service.ts'
@@ -83,7 +83,7 @@ export class Hosts implements Fleet {
         ...new Set(
           problemsOf(answer.health)
             .map(({ code }) => code)
-            .concat(answer.status.pendingAlerts ?? []),
+            .concat(answer.status.pendingAlerts),
         ),
       ]
       return [
@@ -96,11 +96,8 @@ export class Hosts implements Fleet {
 
   obstacle(node: string, takesTurn: boolean): Promise<string | null> {
     return orPassingError(async () => {
-      const master = this.#master()?.answer?.status.node
-      if (master === undefined) return 'no master answers'
-      const canTell = (await this.#canStop(master, false)) !== null
-      const told = canTell ? await this.#canStop(node, takesTurn) : null
-      return told === null ? this.#byArbiter() : told.why
+      if (this.#master() === undefined) return 'no master answers'
+      return (await this.#canStop(node, takesTurn)).why
     })
   }
 
@@ -128,13 +125,9 @@ export class Hosts implements Fleet {
     const [code, signal] = await once(child, 'exit').finally(() => ended.abort())
     const refusal = (await keeping) ?? null
     if (refusal !== null) {
-      throw new BatonError(
-        commandCode('ROLL_STOPPED'),
-        `${node} can no longer stop, so its command was ended: ${refusal}`,
-        {
-          remedy: `what the command has begun on the host of ${node} may still run: look there. Then fix the cause, and run this again`,
-        },
-      )
+      throw new BatonError('ROLL_STOPPED', `${node} can no longer stop, so its command was ended: ${refusal}`, {
+        remedy: `what the command has begun on the host of ${node} may still run: look there. Then fix the cause, and run this again`,
+      })
     }
     if (code === 0) return null
     const how = child.killed
@@ -158,23 +151,6 @@ export class Hosts implements Fleet {
     const seen = (await this.look()).get(node)!
     const runs = seen.kind === 'running' && seen.process === process && seen.role !== 'stopped'
     return runs ? this.obstacle(node, true) : null
-  }
-
-  /** For versions before 0.4.0. If a standby could take over, the arbiter is in reach and decides, so it also lets a standby go. */
-  async #byArbiter(): Promise<string | null> {
-    const { arbiter, cluster, members } = this.#options
-    const statuses = [...this.#told.values()].flatMap(({ answer }) => answer?.status ?? [])
-    const left = statuses.length - 1
-    if (statuses.some(({ arbiter }) => arbiter.kind === 'majority') && 2 * left <= members.length) {
-      return 'no majority of the arbiter nodes would be left'
-    }
-    if (statuses.some(({ policy }) => policy?.durability === 'required') && left < 2) {
-      return 'durability is "required", and no second node would be left for the log'
-    }
-    const cutOff = statuses.find(({ arbiter }) => !arbiter.inReach)
-    if (cutOff !== undefined) return `${cutOff.node} does not reach the arbiter`
-    const { couldFailOver, lines } = await arbiter.explain(cluster)
-    return couldFailOver ? null : (lines.find((line) => /^(NO|PERHAPS)/.test(line)) ?? 'no standby could take over')
   }
 
   async #canStop(node: string, takesTurn: boolean) {
@@ -232,7 +208,7 @@ function hostOf({ node, peerAddress }: ListedNode): string {
 
 function problemOf(status: NodeStatus, top: number): string | null {
   const { role, current, resync, stalled, height, chain, engine, voting } = status
-  if (status.disk?.state === 'stopped')
+  if (status.disk.state === 'stopped')
     return `it has stopped for its full disk; if the restart would fix that, add --first ${status.node}`
   if (role === 'starting' || role === 'stopped') return `it is ${role}`
   if (resync) return `it must copy the log of its master: ${resync}`
@@ -242,5 +218,5 @@ function problemOf(status: NodeStatus, top: number): string | null {
   if (engine?.problem) return `its engine cannot take part: ${engine.problem}`
   if (voting !== undefined)
     return votes(voting) ? null : `the cluster does not vote in the chain of its engine (${voting.state})`
-  return chain?.stands ? `the chain has stalled: ${chain.stands.why}` : null
+  return chain.stands ? `the chain has stalled: ${chain.stands.why}` : null
 }

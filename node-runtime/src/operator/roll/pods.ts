@@ -1,7 +1,7 @@
 /** Nodes in the StatefulSets of `baton kubernetes write`. All goes through kubectl, so the operator needs no way into the network of the pods. */
 
 import { execFile } from 'node:child_process'
-import { BatonError, commandCode } from '@baton/shared/base/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { parseJson } from '@baton/shared/base/json-text'
 import * as z from 'zod'
 import { API_PORT, CONTAINER, LABEL, PREPARE_CONTAINER, WRITTEN_BY } from '../kubernetes/labels.ts'
@@ -156,7 +156,7 @@ export class Pods implements Fleet {
 
   #placesIn(text: string) {
     const { cluster, namespace } = this.#options
-    const list = parseJson(listSchema, text, commandCode('ROLL_STOPPED'), 'the answer of kubectl')
+    const list = parseJson(listSchema, text, 'ROLL_STOPPED', 'the answer of kubectl')
     if (!list.ok) throw stopped(list.why)
     const { items } = list.value
     const sets = items.filter((item) => item.kind === 'StatefulSet')
@@ -202,10 +202,10 @@ export class Pods implements Fleet {
     const path = `/api/v1/namespaces/${this.#options.namespace}/pods/${scheme}:${name}:${port}/proxy/can-stop?refusal=200`
     const answer = await this.#kubectl(['get', `--raw=${path}`])
     if (!answer.ok) return silent(answer.why)
-    const told = parseJson(canStopSchema, answer.text, commandCode('ROLL_STOPPED'), `the answer of the pod ${name}`)
+    const told = parseJson(canStopSchema, answer.text, 'ROLL_STOPPED', `the answer of the pod ${name}`)
     if (!told.ok) return silent(told.why)
     this.#told.set(node, told.value)
-    const alert = told.value.alerts?.find((code) => WITHOUT_QUORUM.includes(code))
+    const alert = told.value.alerts.find((code) => WITHOUT_QUORUM.includes(code))
     const problem = !isReady(pod) ? `the pod ${name} is not ready` : alert === undefined ? null : `it reports ${alert}`
     // Admission may also add the digest to the image of the StatefulSet.
     const [has, wanted] = [image ?? container.image, this.#options.image]
@@ -217,7 +217,7 @@ export class Pods implements Fleet {
       startedAt,
       version: wanted !== null && has.startsWith(`${wanted}@`) ? wanted : has,
       problem,
-      alerts: told.value.alerts?.concat(told.value.pendingAlerts ?? []),
+      alerts: told.value.alerts.concat(told.value.pendingAlerts),
     }
   }
 

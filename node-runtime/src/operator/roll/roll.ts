@@ -1,6 +1,6 @@
 /** Restarts the nodes of a cluster one at a time, the master last. It keeps no state, so it can be run again at any point. */
 
-import { BatonError, commandCode } from '@baton/shared/base/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { comesWithSetup, isFault } from '@baton/shared/insight/well'
 import type { Fleet, Running, Seen } from './fleet.ts'
 
@@ -112,7 +112,7 @@ export class Roll {
     this.#tolerated = alerts.flat().filter((code) => isOlder(code) || alerts.every((its) => its.includes(code)))
     if (this.#seen.size < 2) {
       throw new BatonError(
-        commandCode('ROLL_STOPPED'),
+        'ROLL_STOPPED',
         'fewer than two nodes take part, so the cluster would not vote during a restart',
         {
           remedy: 'add a node, or restart this one by hand',
@@ -133,14 +133,10 @@ export class Roll {
     const silent = [...this.#seen].filter(([, { kind }]) => kind === 'silent')
     if (silent.length === 0) return
     const [node] = silent[0]!
-    throw new BatonError(
-      commandCode('ROLL_STOPPED'),
-      silent.map(([name, { problem }]) => `${name}: ${problem}`).join('; '),
-      {
-        why: 'a rolling restart begins only when all nodes of the cluster answer',
-        remedy: `start ${node}, or make it reachable. If the restart would fix it, add --first ${node}. If it is gone for good, add --without ${node}`,
-      },
-    )
+    throw new BatonError('ROLL_STOPPED', silent.map(([name, { problem }]) => `${name}: ${problem}`).join('; '), {
+      why: 'a rolling restart begins only when all nodes of the cluster answer',
+      remedy: `start ${node}, or make it reachable. If the restart would fix it, add --first ${node}. If it is gone for good, add --without ${node}`,
+    })
   }
 
   async #replace(master: string): Promise<void> {
@@ -278,5 +274,5 @@ export class Roll {
 }
 
 export function stopped(message: string): BatonError {
-  return new BatonError(commandCode('ROLL_STOPPED'), message)
+  return new BatonError('ROLL_STOPPED', message)
 }

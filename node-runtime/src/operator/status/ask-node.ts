@@ -120,7 +120,7 @@ function withFigures(last: Answer | null, overview: Overview | null): Answer | n
   // An alert may have begun or ended between the two earlier answers.
   const codes = (alerts: readonly { readonly code: string }[]) =>
     [...new Set(alerts.map(({ code }) => code))].sort().join()
-  if (codes(health) !== codes([...last.health.reasons, ...(last.health.warnings ?? [])])) return null
+  if (codes(health) !== codes([...last.health.reasons, ...last.health.warnings])) return null
   const status = { ...last.status, height: overview.chain.height as Height, resultHash: null, engine }
   return { ...last, overview, status }
 }

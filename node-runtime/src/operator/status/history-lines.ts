@@ -7,7 +7,7 @@ import { sizeText } from '../../platform/text/size.ts'
 
 export function historyLines(statuses: readonly NodeStatus[]): readonly string[] {
   const told = statuses.flatMap(({ node, cluster, blocks, history }) =>
-    history === undefined || blocks === undefined ? [] : [{ node, cluster, first: blocks.first, ...history }],
+    history === undefined ? [] : [{ node, cluster, first: blocks.first, ...history }],
   )
   const own = told.flatMap(({ node, first, keepMs, keepBytes, usedBytes, archived, fetching }) => {
     const bounds = boundsText({ keepMs, keepBytes })

@@ -8,7 +8,7 @@ const NO_CAUSE = 'check the network between them, and the peer ports'
 
 /** The nodes that run without a link: they have shown that to a node that answers (RL7), or the control plane hears them beyond a cut. */
 export function runningUnheard(nodes: readonly Surveyed[], split: Overview['split']): readonly string[] {
-  const unreached = statusesOf(nodes).flatMap(({ peers }) => peers?.unreached ?? [])
+  const unreached = statusesOf(nodes).flatMap(({ peers }) => peers.unreached)
   const shown = unreached.filter(({ runs }) => runs === true).map(({ node }) => node)
   return split && split.state !== 'side-lost' ? [...shown, ...split.running] : shown
 }
@@ -54,9 +54,9 @@ function namesOf(some: readonly Surveyed[], all: readonly Surveyed[]): string {
 
 /** RL7: a line for each relay that a node uses. */
 export function relayLines(statuses: readonly NodeStatus[]): readonly string[] {
-  const sessions = statuses.flatMap(({ node, links }) => (links?.relays ?? []).map((relay) => ({ node, ...relay })))
+  const sessions = statuses.flatMap(({ node, links }) => links.relays.map((relay) => ({ node, ...relay })))
   const relayed = statuses.flatMap(({ node, links }) =>
-    (links?.relayed ?? []).map((link) => ({ ...link, pair: [node, link.node].sort().join() })),
+    links.relayed.map((link) => ({ ...link, pair: [node, link.node].sort().join() })),
   )
   const count = (links: typeof relayed) => new Set(links.map(({ pair }) => pair)).size
   return [...Map.groupBy(sessions, ({ address }) => address)].map(([address, ofRelay]) => {

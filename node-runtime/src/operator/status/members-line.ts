@@ -1,9 +1,9 @@
 /** Who is a member, from the answers of several nodes (MB60). */
 import type { MembersStatus, NodeStatus } from '../../api/node-service.ts'
 
-/** The newest that a node knows; null: all are of older versions. */
+/** The newest that a node knows; null: none answers. */
 export function membersIn(statuses: readonly NodeStatus[]): MembersStatus | null {
-  return statuses.flatMap(({ members }) => members ?? []).sort((a, b) => b.number - a.number)[0] ?? null
+  return statuses.map(({ members }) => members).sort((a, b) => b.number - a.number)[0] ?? null
 }
 
 /** None while the members are those of genesis. */

@@ -36,7 +36,7 @@ interface Chain<Stands = NonNullable<ChainProgress['stands']>> extends Progress<
  * Only nodes at the highest height can tell. The masters among them notice first that a block is late, and see who does not vote. One master alone may
  * be cut off, so the others decide.
  *
- * @returns null when no node answers, or none that says so (older versions)
+ * @returns null when no node answers
  */
 export function chainOf<Stands extends { readonly missing: readonly unknown[] }>(
   statuses: readonly { readonly role: string; readonly height: number; readonly chain?: Progress<Stands> }[],
@@ -155,14 +155,14 @@ export function absentOf(votings: Votings, nodes: readonly { readonly cluster: s
 
 /** PO6: the policy of each cluster whose owner has changed it, and the nodes that lack it. */
 export function policyLines(statuses: readonly NodeStatus[]): readonly string[] {
-  const numberOf = ({ policy }: NodeStatus) => policy?.number ?? 0
+  const numberOf = ({ policy }: NodeStatus) => policy.number
   return [...Map.groupBy(statuses, ({ cluster }) => cluster)].flatMap(([cluster, nodes]) => {
     const newest = nodes.reduce((a, b) => (numberOf(b) > numberOf(a) ? b : a)).policy
     if (newest === undefined || newest.number === 0) return []
     const behind = nodes.filter((node) => numberOf(node) < newest.number)
     return [
       `${cluster}  policy ${newest.number}: ${describePolicy(newest)}`,
-      ...behind.map(({ node, policy }) => describeLag(node, policy?.number ?? null)),
+      ...behind.map(({ node, policy }) => describeLag(node, policy.number)),
     ]
   })
 }
@@ -173,7 +173,7 @@ export function policyLines(statuses: readonly NodeStatus[]): readonly string[] 
  */
 export function voteShareLines(statuses: readonly NodeStatus[]): readonly string[] {
   const [best] = statuses
-    .flatMap(({ node, lastDay }) => (lastDay !== undefined && lastDay.knownMs > 0 ? { node, ...lastDay } : []))
+    .flatMap(({ node, lastDay }) => (lastDay.knownMs > 0 ? { node, ...lastDay } : []))
     .sort((a, b) => b.knownMs - a.knownMs)
   if (best === undefined || best.members.every((one) => shareOfVotes(one) === null && one.outageMs < 1_000)) return []
   const shares = best.members.map(shareOf).join(', ')

@@ -110,6 +110,6 @@ function silentRow(cluster: string, node: string, site: string | null): string[]
   return [cluster, node, site ?? '-', 'silent', '-', '-', '-', 'no answer']
 }
 
-export function problemsOf({ reasons, warnings = [] }: Health): Health['reasons'] {
+export function problemsOf({ reasons, warnings }: Health): Health['reasons'] {
   return [...reasons, ...warnings]
 }

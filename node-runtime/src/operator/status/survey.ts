@@ -287,7 +287,7 @@ function isAddress(url: string): boolean {
 
 /** A node's own word counts last. */
 function sitesIn(statuses: readonly NodeStatus[]): ReadonlyMap<string, string | null> {
-  const unreached = statuses.flatMap(({ peers }) => peers?.unreached ?? []).filter(({ site }) => site !== null)
+  const unreached = statuses.flatMap(({ peers }) => peers.unreached).filter(({ site }) => site !== null)
   return new Map([...unreached, ...statuses].map(({ node, site }) => [node, site]))
 }
 

@@ -129,13 +129,12 @@ export function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[])
     : [...effect, ...switches, ...diagnosisLines(diagnosis, [])]
 }
 
-/** Names the nodes only if they differ. Older versions do not say. */
+/** Names the nodes only if they differ. */
 function verifierLines(statuses: readonly NodeStatus[]): readonly string[] {
   const groups = Map.groupBy(statuses, ({ verifier }) => verifier)
-  const said = [...groups].flatMap(([verifier, same]) => {
-    if (verifier === undefined) return []
-    return groups.size === 1 ? verifier : `${verifier} on ${same.map(({ node }) => node).join(', ')}`
-  })
+  const said = [...groups].map(([verifier, same]) =>
+    groups.size === 1 ? verifier : `${verifier} on ${same.map(({ node }) => node).join(', ')}`,
+  )
   return said.length === 0 ? [] : [`Verifier of signatures: ${said.join('; ')}.`]
 }
 

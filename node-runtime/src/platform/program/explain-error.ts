@@ -1,5 +1,5 @@
 /** What a command says about an error. */
-import { BatonError, type CommandCode, ERROR_CODES, type ErrorCode, messageOf } from '@baton/shared/base/errors'
+import { BatonError, ERROR_CODES, type ErrorCode, messageOf } from '@baton/shared/base/errors'
 import { lacksSpace } from '../files/storage-error.ts'
 import { EXIT_STATUS } from './exit-status.ts'
 import { type Explanation, systemCause } from './system-cause.ts'
@@ -8,7 +8,7 @@ import { type Explanation, systemCause } from './system-cause.ts'
  * What is said when nothing more is known about an occurrence, so it must be true of every occurrence of its code. The compiler checks
  * that each code has an entry.
  */
-export const EXPLANATIONS: Readonly<Record<ErrorCode | CommandCode, Explanation>> = {
+export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
   CONFIG_INVALID: {
     why: 'the command cannot work with these settings and files',
     remedy: 'correct what the message names; `baton config check FILE` checks the configuration of a node',

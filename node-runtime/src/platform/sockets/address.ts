@@ -22,6 +22,11 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
+/** The host of a URL or an option, in which an IPv6 address has brackets. */
+export function bareHost(host: string): string {
+  return host.replace(/^\[(.*)\]$/, '$1')
+}
+
 /** True for an address that listens on every interface. Other hosts cannot connect to it. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::'

@@ -1,5 +1,7 @@
+import { foldName } from '../../platform/text/check-input.ts'
+
 /** Number of single-letter edits (insert, delete, replace, swap of neighbours) from `a` to `b`. */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let before: number[] = []
   let row = Array.from({ length: b.length + 1 }, (_, column) => column)
   for (let i = 1; i <= a.length; i++) {
@@ -18,16 +20,12 @@ function editDistance(a: string, b: string): number {
 
 /** The known name that a misspelled one most likely means; undefined when none is near. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
-  const folded = fold(name)
+  const folded = foldName(name)
   const ranked = known
-    .map((candidate) => ({ candidate, distance: editDistance(folded, fold(candidate)) }))
+    .map((candidate) => ({ candidate, distance: editDistance(folded, foldName(candidate)) }))
     .filter(
       ({ candidate, distance }) => distance <= Math.max(1, Math.floor(Math.max(folded.length, candidate.length) / 3)),
     )
     .sort((a, b) => a.distance - b.distance)
   return ranked[0]?.candidate
-}
-
-function fold(name: string): string {
-  return name.toLowerCase().replace(/[-_]/g, '')
 }

@@ -24,10 +24,9 @@ const nodeSchema = z.object({
   role: z.enum(['master', 'standby', 'ordinary']),
   session: z.enum(['open', 'closed', 'none']),
   reportAgeMs: z.number().nullable(),
-  /** Control planes of earlier versions leave it out. */
-  joinToken: z.string().nullable().optional(),
-  noFailover: z.boolean().optional(),
-  policyNumber: id.count.nullish(),
+  joinToken: z.string().nullable(),
+  noFailover: z.boolean(),
+  policyNumber: id.count.optional(),
 })
 const admittedSchema = z.object({
   cluster: id.clusterId,
@@ -38,10 +37,9 @@ const admittedSchema = z.object({
   revoked: z.boolean(),
 })
 const nodesSchema = z.object({
-  recordedPolicy: id.count.optional(),
+  recordedPolicy: id.count,
   nodes: z.array(nodeSchema).max(LIMITS.nodesPerCluster),
-  /** Control planes of earlier versions do not list them. */
-  neverStarted: z.array(admittedSchema).max(LIMITS.nodesPerCluster).default([]),
+  neverStarted: z.array(admittedSchema).max(LIMITS.nodesPerCluster),
 })
 
 const noticesSchema = z.object({
@@ -59,8 +57,7 @@ export type ListedNode = Readonly<z.infer<typeof nodeSchema>>
 export type AdmittedNode = Readonly<z.infer<typeof admittedSchema>>
 
 export interface ListedNodes {
-  /** Missing: the control plane is older than 0.3.0, and takes no change of a policy. */
-  readonly recordedPolicy?: number | undefined
+  readonly recordedPolicy: number
   readonly nodes: readonly ListedNode[]
   readonly neverStarted: readonly AdmittedNode[]
 }

@@ -109,7 +109,7 @@ export class NodeNotices {
     return linesAfter(this, known)
   }
 
-  /** Notices and proofs in the order of their arrival, in which each verifies after those before it. Without continuations, which older peers refuse. */
+  /** Notices and proofs in the order of their arrival, in which each verifies after those before it. Without continuations, which identify no node. */
   inOrder(): readonly Jws[] {
     const proofs = new Set(this.changes())
     return this.#lines.filter((line) => !isChainNotice(line) || proofs.has(line))

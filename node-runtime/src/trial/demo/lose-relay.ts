@@ -43,7 +43,7 @@ async function allLinked(network: DemoNetwork, relays: readonly string[]): Promi
   })
   // Both nodes of a link name it. On a busy machine, a link that could be direct may use a relay for a while.
   return statuses.flatMap((status) =>
-    status!.links!.relayed.filter(({ node, aroundCut }) => node < status!.node && !aroundCut).map(({ relay }) => relay),
+    status!.links.relayed.filter(({ node, aroundCut }) => node < status!.node && !aroundCut).map(({ relay }) => relay),
   )
 }
 

@@ -188,7 +188,7 @@ async function registryOf({ authorityUrl: url, files }: DemoNetwork, cluster: st
   const token = files.context.clusters[0]!.operatorToken!
   const authority = new AuthorityClient({ url, network: files.genesis.network, token })
   const { state } = await authority.status(cluster).finally(() => authority.close())
-  const { master, epoch, syncSet, bars, errors = [] } = state!
+  const { master, epoch, syncSet, bars, errors } = state!
   return { master, epoch, syncSet, bars, errors }
 }
 

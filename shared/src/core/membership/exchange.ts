@@ -25,19 +25,16 @@ export function linesAfter(held: HeldLines, known: number): readonly Jws[] {
 /** The side of one node in the exchange with its peers. A `Link` stands for one link, from its opening to its end. */
 export class ChangeOffers<Link extends object> {
   readonly #held: HeldLines
-  readonly #takesContinuations: (link: Link) => boolean
   /** From and up to which change each link has got proofs, and the newest continuation then. */
   readonly #offered = new WeakMap<Link, { readonly from: number; readonly upTo: number; readonly under: Jws | null }>()
 
-  /** @param takesContinuations false for a peer whose program would call them forged */
-  constructor(held: HeldLines, takesContinuations: (link: Link) => boolean = () => true) {
+  constructor(held: HeldLines) {
     this.#held = held
-    this.#takesContinuations = takesContinuations
   }
 
   /** For a link that opens, and for all links after a further proof. Continuations come first, because they change what a number means. */
-  announcement(link: Link): readonly Members[] {
-    const continued = this.#continued(link)
+  announcement(): readonly Members[] {
+    const continued = this.#continued()
     return this.#held.changes().length + continued.length === 0 ? [] : [...continued, this.#message([])]
   }
 
@@ -57,11 +54,11 @@ export class ChangeOffers<Link extends object> {
     const upTo = from + pageOfChanges(proofs.slice(from)).length
     this.#offered.set(link, { from: Math.min(from, offered.from), upTo, under })
     // The peer has refused the continuations, and the grants in the greeting, if one of them needs these proofs.
-    return [this.#message(linesAfter(this.#held, from)), ...this.#continued(link), { t: 'inform', credentials }]
+    return [this.#message(linesAfter(this.#held, from)), ...this.#continued(), { t: 'inform', credentials }]
   }
 
-  #continued(link: Link): readonly Members[] {
-    const lines = this.#takesContinuations(link) ? newestLines(this.#held.continuations()) : []
+  #continued(): readonly Members[] {
+    const lines = newestLines(this.#held.continuations())
     return lines.length === 0 ? [] : [this.#message(lines)]
   }
 

@@ -72,8 +72,7 @@ export function describePolicy(policy: ClusterPolicy): string {
   return `timings ${describeTimings(policy)}, durability ${durability}, ${standbys}, recovery ${recovery}`
 }
 
-/** PO6. @param number null: the node's program takes no change */
-export function describeLag(node: string, number: number | null): string {
-  if (number === null) return `${node} keeps the policy of genesis, because its program is older than 0.3.0: upgrade it`
+/** PO6. */
+export function describeLag(node: string, number: number): string {
   return `${node} still has policy ${number}: it gets the new one from the control plane or any linked node`
 }

@@ -15,21 +15,15 @@ export interface Genesis {
   /** LE38: the SHA-256 of the application's first module. Missing: each node runs what its configuration names. */
   readonly module?: Hash | undefined
   /** The version of the rules from the first block on (LE19). Missing: 1. A program refuses a genesis with a version that it does not know. */
-  readonly rules?: 2 | 3 | keyof LaterRules | undefined
+  readonly rules?: 2 | 3 | 4 | undefined
   /** Settings of the ledger with which the network begins (LE18). Missing values have defaults. */
   readonly settings?: { readonly [Name in SettingName]?: number } | undefined
   readonly heartbeatBlockMs: number
   readonly clusters: readonly GenesisCluster[]
-  /** SP2: where the chain continues when both sides of a split could. Programs of 0.1.0 and 0.2.0 refuse the field. */
+  /** SP2: where the chain continues when both sides of a split could. */
   readonly preferredSite?: SiteId | undefined
   /** Errors of masters (NW5). Missing values have defaults. */
   readonly audit?: GenesisAudit | undefined
-}
-
-/** Not in the published union, as `LaterActions`. */
-interface LaterRules {
-  /** @internal */
-  readonly 4: true
 }
 
 export interface GenesisAudit {

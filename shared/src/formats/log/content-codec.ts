@@ -3,7 +3,6 @@ import { unreachable } from '../../base/assert.ts'
 import { encodeCanonical } from '../../base/codec/cbor.ts'
 import { decodeFields } from '../../base/codec/decode-fields.ts'
 import { hashToBytes } from '../../base/codec/hash-bytes.ts'
-import type { Height } from '../../base/ids.ts'
 import { LIMITS } from '../../base/limits.ts'
 import { type Result, success } from '../../base/result.ts'
 import { readCommitVote, writeCommitVote } from '../votes/codec.ts'
@@ -66,7 +65,7 @@ export function decodeContent(kind: EntryKind, body: Uint8Array): Result<EntryCo
         block: fields.hash(),
       }))
     case 'token':
-      return decodeToken(body)
+      return decodeFields(body, (fields) => ({ kind, credential: fields.credential(), height: fields.height() }))
     case 'legacy':
       return decodeFields(body, (fields) => ({
         kind,
@@ -87,15 +86,4 @@ export function decodeContent(kind: EntryKind, body: Uint8Array): Result<EntryCo
     default:
       return unreachable(kind)
   }
-}
-
-/** Older entries have no height. They are read as learned at height 0, so that no earlier height counts. */
-function decodeToken(body: Uint8Array): Result<EntryContent> {
-  const kind = 'token'
-  const read = decodeFields(
-    body,
-    (fields) => ({ kind, credential: fields.credential(), height: fields.height() }) as const,
-  )
-  if (read.ok) return read
-  return decodeFields(body, (fields) => ({ kind, credential: fields.credential(), height: 0 as Height }))
 }

@@ -22,8 +22,6 @@ export interface SignRequest extends SignPlace {
   readonly block: Hash | null
   /** The timestamp of the vote or proposal, in the engine's own encoding. */
   readonly date: Uint8Array
-  /** True if every node of the cluster can read a sign state with `earlier`, so that the log may begin to keep it. */
-  readonly mayKeepRound?: boolean
 }
 
 export type SignedStep = Pick<SignRequest, 'step' | 'content' | 'date'>
@@ -55,15 +53,14 @@ export interface FormerChain extends ChainSignState {
 /** What the cluster has signed in its current chain, and in the chains that it has left by a fork (SG11). */
 export interface SignState extends ChainSignState {
   /**
-   * The chain id. Missing in entries from versions before 0.4.0, and while any node of the cluster runs such a version.
+   * The chain id. A stored entry may lack it.
    * A state without a chain id applies to every chain.
    */
   readonly chain?: string
   /** The states of the chains that the cluster has left, oldest first. Missing if there are none. */
   readonly former?: readonly FormerChain[]
   /**
-   * The steps before `last` that the cluster has signed in the same round. Missing in entries from versions before
-   * 0.5.0, and until every node of the cluster runs a later version.
+   * The steps before `last` that the cluster has signed in the same round. A stored entry may lack them.
    */
   readonly earlier?: readonly SignedStep[]
 }

@@ -76,16 +76,8 @@ export type MemberAction =
   | { readonly kind: 'activate'; readonly cluster: ClusterId; readonly height: Height }
   /** Sent by the owner whose key is claimed to be lost, and by the claimed key. */
   | { readonly kind: 'keep-owner' | 'replace-owner'; readonly cluster: ClusterId }
-  | LaterMemberActions[keyof LaterMemberActions]
-
-/** Not in the published union, as `LaterActions`. */
-interface LaterMemberActions {
-  /**
-   * LE38: sent by a key that mints for a voter. `module` is the SHA-256 of the application's file, and `from` its first height.
-   * @internal
-   */
-  readonly vote: { readonly kind: 'vote-application'; readonly module: Hash; readonly from: Height }
-}
+  /** LE38: sent by a key that mints for a voter. `module` is the SHA-256 of the application's file, and `from` its first height. */
+  | { readonly kind: 'vote-application'; readonly module: Hash; readonly from: Height }
 
 export const MEMBER_ACTIONS = ['sign-change', 'activate', 'keep-owner', 'replace-owner', 'vote-application'] as const
 

@@ -40,20 +40,17 @@ export function givenUpBy(continuations: readonly Continuation[], block: BlockMa
 
 /**
  * RC6: the chain has left this block of a node of `own`. Returns whether operators have ordered that; otherwise it is a fork. A fallback makes a
- * continuation too, so only the arbiter can tell. A continuation of other members, or beside an arbiter before 0.6.0, counts as ordered.
+ * continuation too, so only the arbiter can tell. A continuation of other members counts as ordered.
  */
 export function isLeftByOrder(
   block: BlockMark,
   own: ClusterId,
-  {
-    continuations,
-    overruled,
-  }: { readonly continuations: readonly Signed[]; readonly overruled?: Token | null | undefined },
+  { continuations, overruled }: { readonly continuations: readonly Signed[]; readonly overruled: Token | null },
 ): boolean {
   const named = block.tokens.find(({ cluster }) => cluster === own)
   if (overruled && named && compareTokens(overruled, named) > 0) return true
   const by = continuations.find((one) => givesUp(one, block))
-  return by !== undefined && (overruled === undefined || by.signers.every(({ cluster }) => cluster !== own))
+  return by?.signers.every(({ cluster }) => cluster !== own) === true
 }
 
 /**

@@ -20,8 +20,8 @@ export interface SessionProof {
   readonly protocol: { readonly min: number; readonly max: number }
   readonly priority: number
   readonly noFailover: boolean
-  /** ID9. Older versions do not send it. */
+  /** ID9. The schema takes a proof without this field and the next, so that an older program is told how to upgrade. */
   readonly instance?: ProcessInstance | undefined
-  /** RG13: the node will show a grant of its cluster, so it founds none. Nodes before 0.6.0 do not say. */
+  /** RG13: the node will show a grant of its cluster, so it founds none. */
   readonly hasGrant?: boolean | undefined
 }

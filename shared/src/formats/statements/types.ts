@@ -145,7 +145,7 @@ export interface Claim {
   readonly evidence: ClaimEvidence
   readonly durableIndex: LogIndex
   readonly coming: NodeId | null
-  /** RG2: the process is not current. Arbiters before 0.3.0 ignore this field and the next two. */
+  /** RG2: the process is not current. */
   readonly restarted?: true | undefined
   /** RG2: a clean grant would drop a node whose log this process has not read, so it asks for a recovering one. */
   readonly recover?: true | undefined
@@ -155,7 +155,7 @@ export interface Claim {
   readonly fences?: true | undefined
   /** PO4: the newest policy that the claimant has. Missing: it knows no change. */
   readonly policy?: { readonly sequence: number; readonly durability: ClusterPolicy['durability'] } | undefined
-  /** SP2: why the claimant may replace a master that runs. Arbiters before 0.4.0 ignore this field and the next. */
+  /** SP2: why the claimant may replace a master that runs. */
   readonly comparison?: Comparison | undefined
   /**
    * SP1: whether the old master stays in the sync set. `yes`: the claimant does not know yet that it can vote. `if-late`: a quorum has just answered it, which
@@ -181,7 +181,7 @@ export interface Resignation {
   readonly epoch: Epoch
   readonly node: NodeId
   readonly to: NodeId
-  /** For people. Older programs do not say it. */
+  /** For people. */
   readonly why?: string | undefined
   /** The master shuts down, or its engine cannot take part (SG4). So the switch is forced (EL8). */
   readonly unable?: true | undefined
@@ -263,7 +263,7 @@ export interface MasterTable {
   readonly masters: readonly Credential[]
   /** MB42: how many changes of the members the directory has. Missing: none. */
   readonly changes?: number | undefined
-  /** RC5: the last of these changes, and the hash of the directory's continuations. Missing: none, or a directory before 0.4.0. */
+  /** RC5: the last of these changes, and the hash of the directory's continuations. Missing: none. */
   readonly lastChange?: { readonly number: number; readonly hash: Hash; readonly height: number } | undefined
   readonly continued?: Hash | undefined
 }

@@ -14,7 +14,6 @@ import { whyFormer } from '@baton/shared/core/membership/standing'
 import type { OrderView } from '@baton/shared/formats/registry-view'
 import { verifyAccessToken } from '@baton/shared/trust/access-token'
 import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
-import { TALLY_SINCE } from '@baton/shared/wire/control'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { EventLog } from '../../adapters/event-log.ts'
 import { writeMeta } from '../../adapters/meta.ts'
@@ -354,7 +353,7 @@ export class Authority {
   async tally(tally: MastersTally): Promise<void> {
     const input = { kind: 'tally', ...tally } as const
     if (this.#remote === null) this.#decide(input)
-    else await this.#remote.asks.ask(input, TALLY_SINCE)
+    else await this.#remote.asks.ask(input)
   }
 
   async order(order: OrderView, bars: boolean): Promise<OrderAnswer> {

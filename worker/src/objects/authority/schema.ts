@@ -44,31 +44,9 @@ export const AUTHORITY_MIGRATIONS: readonly Migration[] = [
       ) WITHOUT ROWID`,
     ],
   },
-  {
-    name: 'recovery, orders and restore',
-    statements: [
-      // Before this migration no grant was recovering, and there were no orders and pauses.
-      `UPDATE cluster SET founded = json_patch(json_remove(founded, '$.recovering'),
-        '{"orders": [], "ordersSeen": [], "switches": {"living": []}}')`,
-      `UPDATE cluster SET founded = json_set(founded, '$.recovery', json('null'), '$.pause', json('null'),
-        '$.switches.last', json('null'), '$.fenced', json('null'), '$.dataLoss', json('null'))`,
-      // The grant is stored in the row, because after a restore it may belong to another generation or have no row in `grants`.
-      `UPDATE cluster SET founded = json_set(founded, '$.lastGrant', json((
-        SELECT record FROM grants WHERE generation = cluster.generation AND epoch = founded ->> '$.epoch')))`,
-      `UPDATE cluster SET founded = json_set(founded, '$.syncSetVersion', coalesce(
-        (SELECT max(version) FROM reshapes WHERE generation = cluster.generation AND epoch = founded ->> '$.epoch'),
-        founded ->> '$.lastGrant.version'))`,
-      "UPDATE cluster SET registered = json_set(registered, '$.frozen', json('null'), '$.restore', json('null'))",
-    ],
-  },
-  {
-    name: 'operators',
-    statements: [
-      "UPDATE cluster SET registered = json_set(registered, '$.quarantine', json('[]'))",
-      "UPDATE cluster SET founded = json_set(founded, '$.switchover', json('null')) WHERE founded IS NOT NULL",
-      ALERT_TABLE,
-    ],
-  },
+  // The place of a migration is its number, so one without statements stays.
+  { name: 'recovery, orders and restore', statements: [] },
+  { name: 'operators', statements: [ALERT_TABLE] },
   { name: 'identity', statements: [...TOKEN_TABLE, ATTEMPT_TABLE, ...NOTICE_TABLE] },
   { name: 'mirror', statements: [MIRROR_TABLE] },
 ]

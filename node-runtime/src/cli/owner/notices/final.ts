@@ -16,16 +16,16 @@ export interface Ending {
 }
 
 /**
- * Returns false after a dry run. Asks only on a terminal: scripts that were written before this question existed have no `--yes`, and go on.
+ * Returns false after a dry run.
  * @throws BatonError BAD_REQUEST when not confirmed
  */
 export async function mayEnd(options: FinalOptions, look: () => Promise<Ending>): Promise<boolean> {
   const { dryRun = false, yes, json } = options
-  const asks = yes !== true && process.stdin.isTTY === true && process.stderr.isTTY === true
-  if (!dryRun && !asks) return true
+  if (!dryRun && yes === true) return true
   const { cluster, ends } = await look()
   if (!dryRun) {
-    process.stderr.write(`This is final:\n${ends.map((end) => `  ${oneLine(end)}\n`).join('')}`)
+    if (process.stdin.isTTY)
+      process.stderr.write(`This is final:\n${ends.map((end) => `  ${oneLine(end)}\n`).join('')}`)
     await confirm(cluster, yes)
     return true
   }

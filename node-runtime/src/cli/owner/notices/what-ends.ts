@@ -76,8 +76,6 @@ function joinedWith(token: string, listed: ListedNodes | null): readonly string[
   const everyone = 'every node that has joined with it is revoked'
   if (listed === null) return [everyone]
   const { nodes, neverStarted } = listed
-  // A control plane of an earlier version does not know them.
-  if (nodes.some(({ joinToken }) => joinToken === undefined)) return [`${everyone}: \`baton events\` shows who joined`]
   const joined = nodes.filter(({ joinToken, revoked }) => joinToken === token && !revoked)
   const waiting = neverStarted.filter(({ joinToken, revoked }) => joinToken === token && !revoked)
   if (joined.length + waiting.length === 0) return ['no node that has joined with it is left']

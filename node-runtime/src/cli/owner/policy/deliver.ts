@@ -14,14 +14,12 @@ import { policyOf, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { type OutputOptions, printJson, printLines } from '../../../platform/program/command-io.ts'
 import { askNotices, type KnownNotices } from '../../../setup/identity/known-notices.ts'
 import { lookUntil } from '../../operate/look-until.ts'
-import { requireNewPrograms } from './old-programs.ts'
 import { type Review, reviewChange } from './review.ts'
 import type { ClusterNow, PolicyNode, PolicySource } from './source.ts'
 
 export interface DeliveryOptions extends OutputOptions {
   readonly dryRun?: boolean
   readonly url?: readonly string[]
-  readonly yes?: boolean
 }
 
 const REPEAT = 'see `baton policy show`, and repeat the change if it is still needed'
@@ -46,7 +44,7 @@ export async function mayChange(
   known: KnownNotices,
   change: PolicyChange,
   source: PolicySource | null,
-  { dryRun = false, json, url, yes }: DeliveryOptions,
+  { dryRun = false, json }: DeliveryOptions,
 ): Promise<boolean> {
   const { cluster, sequence, policy } = change
   const listed = clusterIn(known.trust, cluster)
@@ -55,7 +53,6 @@ export async function mayChange(
   const { effects, refusals: ofPlaces } = reviewPlaces(known, change)
   const review = { ...reviewed, effects: [...reviewed.effects, ...effects] }
   const refusals = [...review.refusals, ...ofPlaces]
-  if (change.frees !== undefined && source !== null) await requireNewPrograms(url, yes)
   if (json !== true) printReview(`${dryRun ? 'dry run: ' : ''}policy ${sequence} of ${cluster}`, review)
   else if (dryRun) printJson({ dryRun, cluster, sequence, policy, ...review, refusals })
   else for (const warning of review.warnings) process.stderr.write(`${JSON.stringify({ warning })}\n`)
@@ -73,14 +70,12 @@ export async function deliver(
   { json }: OutputOptions,
 ): Promise<void> {
   const { cluster, sequence, policy } = change
-  await send(genesis, source, statement, change)
+  await send(source, statement)
   const behind = ({ nodes }: ClusterNow) => nodes.filter((node) => lacksPolicy({ policyNumber: sequence }, node))
   // Under shorter timings, the last report of the master may be too old to count.
   const isHeard = ({ role, policyNumber }: PolicyNode) => role !== 'master' || policyNumber !== undefined
   const isThere = (now: ClusterNow) =>
-    now.recordedPolicy >= sequence &&
-    now.nodes.every(isHeard) &&
-    behind(now).every(({ policyNumber }) => policyNumber === null)
+    now.recordedPolicy >= sequence && now.nodes.every(isHeard) && behind(now).length === 0
   const now =
     (await lookUntil(IN_FORCE_MS, () => seen(source, cluster).then((one) => (isThere(one) ? one : null)))) ??
     (await seen(source, cluster))
@@ -91,7 +86,7 @@ export async function deliver(
     ...(now.recordedPolicy >= sequence ? [] : ['the arbiter']),
     ...((master?.policyNumber ?? 0) >= sequence ? [] : [`the master${master === undefined ? '' : ` ${master.node}`}`]),
   ]
-  const lags = behind(now).map(({ node, policyNumber }) => describeLag(node, policyNumber ?? null))
+  const lags = behind(now).map(({ node, policyNumber }) => describeLag(node, policyNumber!))
   if (lacking.length > 0) {
     throw new BatonError(
       'UNREACHABLE',
@@ -107,9 +102,7 @@ export async function deliver(
   for (const line of lags) printLines(line)
 }
 
-/** The signer may have taken minutes. A source of 0.3.0 does not refuse a change that another one has overtaken, so this looks first. */
-async function send(genesis: Genesis, source: PolicySource, statement: Jws, change: PolicyChange): Promise<void> {
-  requireNext(await askNotices(source, genesis), change)
+async function send(source: PolicySource, statement: Jws): Promise<void> {
   await source.notice(statement).catch((error: unknown) => {
     throw error instanceof BatonError && error.code === 'STALE_VERSION' ? overtaken(error.message) : error
   })

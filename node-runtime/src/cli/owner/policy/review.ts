@@ -93,7 +93,6 @@ function ofNodes(before: ClusterPolicy, after: ClusterPolicy, { nodes }: Cluster
     ...nodes
       .filter((one) => !isHeard(one))
       .map(({ node }) => `${node} is not heard: it gets the policy when it is back`),
-    ...nodes.filter(isOld).map(({ node }) => `${node} runs a program before 0.3.0, and keeps the policy of genesis`),
     ...(lacksStandbys ? [`only ${running} other node(s) can be a standby now`] : []),
     ...(waitsForOne ? ['the master has no standby, and votes again when it has added one'] : []),
   ]
@@ -109,16 +108,8 @@ function stalls(before: ClusterPolicy, after: ClusterPolicy, nodes: readonly Pol
       `durability "required" with ${after.syncReplicas} standby(s) needs as many nodes beside the master, but only ${others.length} can be one: add a node first`,
     ]
   }
-  if (!begins) return []
-  const old = nodes.filter(isOld).map(({ node }) => node)
-  return [
-    ...(others.some(isHeard)
-      ? []
-      : ['no node that can be a standby is heard, so the master would stop voting: start one first']),
-    ...(old.length === 0
-      ? []
-      : [`${old.join(', ')} would not keep to durability "required", and could not become master: upgrade first`]),
-  ]
+  if (!begins || others.some(isHeard)) return []
+  return ['no node that can be a standby is heard, so the master would stop voting: start one first']
 }
 
 function beginsToRequire(before: ClusterPolicy, after: ClusterPolicy): boolean {
@@ -131,8 +122,4 @@ function candidates(nodes: readonly PolicyNode[]): readonly PolicyNode[] {
 
 function isHeard({ policyNumber }: PolicyNode): boolean {
   return policyNumber !== undefined
-}
-
-function isOld({ policyNumber }: PolicyNode): boolean {
-  return policyNumber === null
 }

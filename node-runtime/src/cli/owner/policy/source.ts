@@ -119,7 +119,6 @@ function throughControlPlane(client: IdentityClient): PolicySource {
     notice: (statement) => client.notice(statement),
     async cluster(cluster) {
       const { recordedPolicy, nodes } = await client.allNodes(cluster)
-      if (recordedPolicy === undefined) throw tooOld('the control plane')
       const seen = nodes.map(({ node, role, policyNumber, revoked, barred, noFailover }) => ({
         node,
         role,
@@ -149,7 +148,7 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis, refusesS
     } catch (error) {
       const code = error instanceof BatonError && error.code
       // PO1: the next node may lack the change that came first, and would take this one.
-      if (others.length === 0 || code === 'STALE_VERSION') throw code === 'NOT_FOUND' ? tooOld(node.url) : error
+      if (others.length === 0 || code === 'STALE_VERSION') throw error
       asked = others
       return ask(schema, request)
     }
@@ -181,10 +180,4 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis, refusesS
       return { recordedPolicy: facts.recordedPolicy ?? 0, nodes: seen, roundTrips: overview.roundTrips?.[0] ?? null }
     },
   }
-}
-
-function tooOld(who: string): BatonError {
-  return new BatonError('PROTOCOL_VERSION', `${who} is older than 0.3.0, and takes no change of a policy`, {
-    remedy: 'upgrade it first (docs/upgrade/upgrades.md)',
-  })
 }

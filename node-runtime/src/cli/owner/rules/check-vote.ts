@@ -1,10 +1,7 @@
 /** Refuses a vote for new ledger rules that would not count, or after which a node would stop. */
 import { BatonError } from '@baton/shared/base/errors'
-import type { NodeStatus, RulesStatus } from '../../../api/node-service.ts'
+import type { NodeStatus } from '../../../api/node-service.ts'
 import type { Surveyed } from '../../../operator/status/survey.ts'
-
-/** What a program says that is older than the status of the ledger rules. */
-export const OLD_PROGRAM: RulesStatus = { version: 1, known: 1, named: {}, from: {} }
 
 /**
  * Blocks before the new ledger rules: in these, the other members vote. Then each node looks through its earlier blocks, some with each new one. What is left
@@ -15,7 +12,7 @@ const EARLIER_BLOCKS = 50
 
 /** @throws BatonError BAD_REQUEST. `yes` accepts a height that is close, but not one that is over */
 export function checkHeight(version: number, at: number, yes: boolean, status: NodeStatus): void {
-  const { height, rules = OLD_PROGRAM } = status
+  const { height, rules } = status
   // A later version includes this one.
   const agreed = Object.entries(rules.from).find(([of, from]) => +of === version || (+of > version && from <= at))
   if (agreed !== undefined) {
@@ -37,7 +34,7 @@ export function checkHeight(version: number, at: number, yes: boolean, status: N
 
 /** @throws BatonError BAD_REQUEST. `yes` accepts nodes that do not answer, but no old program */
 export function checkPrograms(version: number, yes: boolean, nodes: readonly Surveyed[]): void {
-  const old = nodes.filter(({ answer }) => answer !== null && (answer.status.rules ?? OLD_PROGRAM).known < version)
+  const old = nodes.filter(({ answer }) => answer !== null && answer.status.rules.known < version)
   if (old.length > 0) {
     const why = `the programs of ${namesOf(old)} do not know version ${version}: these nodes would stop at that height`
     throw new BatonError('BAD_REQUEST', why, { remedy: 'upgrade them first' })

@@ -68,7 +68,7 @@ export const copyAnswerSchema = z.object({
   hasLog: z.boolean(),
   /** RC5, RC6. */
   continuations: z.array(z.object({ height: id.count, signers })),
-  overruled: id.token.nullable().optional(),
+  overruled: id.token.nullable(),
 })
 
 export function copyAnswer({ config, store, state }: Node, path: string): string | null {
@@ -82,6 +82,6 @@ export function copyAnswer({ config, store, state }: Node, path: string): string
     hash: store.block(height as Height)?.hash ?? null,
     hasLog: log.resync === null || isLeading(state()) || (results.differing !== null && isCurrent(state())),
     continuations: results.continuations.slice(-8),
-    overruled: election.view === null ? null : election.view.overruled,
+    overruled: election.view?.overruled ?? null,
   })
 }

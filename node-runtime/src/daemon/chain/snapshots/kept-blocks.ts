@@ -64,7 +64,6 @@ export function fetchKeptBlocks(
   /** The two blocks from `from` on only anchor the step: the proof of the second has the token table. Null: the step is too large. */
   async function writesOf(peer: NodeId, from: Height, end: Height): Promise<readonly LedgerWrite[] | null> {
     const anchor = await fetchPastPage(node, questions, peer, from, from + 1)
-    // A peer before 0.5.0 sends a longer page.
     const past: CheckedPast[] = [anchor.blocks.at(-1)!]
     const last = () => past.at(-1)!.block.header.height
     let changed = (last() + 1) as Height

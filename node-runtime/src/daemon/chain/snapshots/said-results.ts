@@ -2,7 +2,6 @@
 
 import type { ClusterId, Height } from '@baton/shared/base/ids'
 import { decodeSaidResult, type SaidResult } from '@baton/shared/core/chain/state/state-pages'
-import { RESULT_PAGE_SINCE } from '@baton/shared/formats/peer-messages'
 import type { Node } from '../../node.ts'
 import type { StateQuestions } from './state-questions.ts'
 
@@ -15,7 +14,7 @@ export async function askResults(
   const { masterships } = state().peers
   const masters = links()
     .open()
-    .filter(({ node, cluster, protocol }) => protocol >= RESULT_PAGE_SINCE && masterships.get(cluster)?.node === node)
+    .filter(({ node, cluster }) => masterships.get(cluster)?.node === node)
   const said = new Map<ClusterId, SaidResult>()
   await Promise.allSettled(
     masters.map(async ({ node, cluster }) => {

@@ -3,7 +3,6 @@
 import type { Pauses } from '@baton/shared/base/backoff'
 import { pauseAfter } from '@baton/shared/base/backoff'
 import type { NodeId } from '@baton/shared/base/ids'
-import { STATE_SINCE } from '@baton/shared/formats/peer-messages'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import type { Node } from '../../node.ts'
 
@@ -49,7 +48,7 @@ export class Sources {
   /** Why no peer has served. */
   get obstacle(): string {
     const failed = this.#able().filter((node) => this.#failures.has(node))
-    if (failed.length === 0) return 'no peer of version 0.2.0 or later is linked'
+    if (failed.length === 0) return 'no peer is linked'
     const named = failed.slice(0, NAMED).map((node) => `${node}: ${this.#failures.get(node)!.why}`)
     return [...named, ...(failed.length > NAMED ? [`${failed.length - NAMED} more peers have failed`] : [])].join('; ')
   }
@@ -58,9 +57,9 @@ export class Sources {
   #able(): NodeId[] {
     const { links, config } = this.#node
     const isFar = ({ certificate }: LinkedPeer) => Number(certificate.site !== config.site)
-    const able = links()
+    return links()
       .open()
-      .filter(({ protocol }) => protocol >= STATE_SINCE)
-    return able.sort((a, b) => isFar(a) - isFar(b)).map(({ node }) => node)
+      .toSorted((a, b) => isFar(a) - isFar(b))
+      .map(({ node }) => node)
   }
 }

@@ -8,12 +8,11 @@ import type { Height, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { withoutYield } from '@baton/shared/base/long-work'
 import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
-import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import { historyPage } from '@baton/shared/core/chain/state/history-pages'
 import { encodeSaidResult, encodeStateHead, stateHead } from '@baton/shared/core/chain/state/state-pages'
 import { checkStoredBody } from '@baton/shared/core/chain/state/stored-block'
-import { BRANCHES_SINCE, type WantState } from '@baton/shared/formats/peer-messages'
+import type { WantState } from '@baton/shared/formats/peer-messages'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
 import type { Node } from '../../node.ts'
 import { checkpointObstacle } from '../../status/obstacles.ts'
@@ -116,7 +115,7 @@ export class StateServer {
     height: number,
     after: string,
   ): Promise<Uint8Array> {
-    if (!this.#openPages.has(from, 1) || (page === 'head' && this.#isTooOld(from))) return NOTHING
+    if (!this.#openPages.has(from, 1)) return NOTHING
     this.#openPages.take(from, 1)
     try {
       const view =
@@ -143,16 +142,6 @@ export class StateServer {
     // RC5: a block that the network has given up confirms nothing.
     const stored = height < (state().results.givenUpFrom ?? Number.POSITIVE_INFINITY) ? store.block(height) : null
     return stored === null ? NOTHING : encodeSaidResult({ block: stored.hash, result: stored.result })
-  }
-
-  /** Its program would take a branch of the tree for a forgery. It fetches blocks instead, and ends where the rules begin that it does not know. */
-  #isTooOld(peer: NodeId): boolean {
-    const { votes, tip } = this.#node.state().chain
-    if (rulesAt(votes, tip.height) < 4) return false
-    return this.#node
-      .links()
-      .open()
-      .some(({ node, protocol }) => node === peer && protocol < BRANCHES_SINCE)
   }
 
   /** What it has does not change with later blocks. */

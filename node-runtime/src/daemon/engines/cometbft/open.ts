@@ -43,7 +43,6 @@ export function open(config: CometbftConfig, node: Node, context: EngineContext)
     behind: () => engine.behind(),
     isStalled: () => engine.isStalled,
     chain: () => engine.signed(),
-    protocolOf: (peer) => node.links().protocolOf(peer),
     now: node.clock.now,
     log,
   })

@@ -15,7 +15,6 @@ export function readEngineAsk(ask: EngineAsk): ReadAsk | string {
     const read = readAsk(Buffer.from(ask.bytes, 'base64'))
     if (read.ask !== 'sign' || date.length > LIMITS.signDateBytes) return 'that is no vote or proposal'
     const { date: _, ...request } = read.request
-    // Only the master's word counts here: a master of version 0.4.0 wants a part for the extension in any case.
     const texts = wantedTexts({ texts: read.texts, skipsExtension: ask.skipsExtension === true }, date)
     return { request: { ...request, chain: read.chain }, texts }
   } catch (error) {

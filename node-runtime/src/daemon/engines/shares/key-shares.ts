@@ -9,7 +9,7 @@ import type { Collected } from '@baton/shared/core/mastership/signer/shares/coll
 import { HOLDER_OFFER_MS, HOLDER_POLL_MS, Holder } from '@baton/shared/core/mastership/signer/shares/holder'
 import type { SharePorts } from '@baton/shared/core/mastership/signer/shares/ports'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
-import { SHARDS_SINCE, type SharesMessage } from '@baton/shared/formats/peer-messages'
+import type { SharesMessage } from '@baton/shared/formats/peer-messages'
 import type { EngineAsk, ShardMessage, ShareMessage } from '@baton/shared/formats/share-messages'
 import { readShareMessage } from '@baton/shared/wire/share-messages'
 import { canReplace } from '../../../platform/files/writable.ts'
@@ -68,7 +68,7 @@ export class KeyShares {
       dataFolder,
       passphraseFile: ports.passphraseFile,
       newestShare: () => this.#stored[0],
-      send: (to, message) => (node.links().protocolOf(to) ?? 0) >= SHARDS_SINCE && this.#send(to, message),
+      send: (to, message) => this.#send(to, message),
     })
     const poll = node.job({ everyMs: HOLDER_POLL_MS, firstMs: 'rest' }, () => this.#holder?.poll())
     node.job({ everyMs: HOLDER_OFFER_MS }, () => {

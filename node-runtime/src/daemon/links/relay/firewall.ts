@@ -1,7 +1,8 @@
 /** RL8: the connections that the nodes of one member need, from what one of these nodes knows. The others are taken to have the same `[links]`. */
+
 import type { NodeId } from '@baton/shared/base/ids'
 import type { PeerAddress } from '@baton/shared/wire/peer-links'
-import { formatAddress, isLoopback, parseAddress } from '../../../platform/sockets/address.ts'
+import { bareHost, formatAddress, isLoopback, parseAddress } from '../../../platform/sockets/address.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 
 /** All are TCP. Answers must pass too. */
@@ -115,7 +116,7 @@ function hostsOf(nodes: readonly Node[]): readonly string[] {
 function addressOfUrl(text: string): string {
   const { protocol, hostname, port } = new URL(text)
   return formatAddress({
-    host: hostname.replace(/^\[|\]$/g, ''),
+    host: bareHost(hostname),
     port: Number(port || (protocol === 'https:' ? 443 : 80)),
   })
 }

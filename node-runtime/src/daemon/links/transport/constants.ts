@@ -3,7 +3,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 
 /** Path of the upgrade request. */
 export const LINK_PATH = '/peer'
-/** RL1: the same, from a node with the higher id that only dials. An older program refuses the path, and takes nobody for a twin. */
+/** RL1: the same, from a node with the higher id that only dials. */
 export const REVERSE_PATH = '/peer/reverse'
 /** RL1: header of a request or an answer whose sender accepts no connection of the other side. */
 export const DIAL_ONLY_HEADER = 'x-baton-dial-only'

@@ -23,7 +23,7 @@ export interface Outside {
 
 export interface DialingOptions extends Pick<DialOptions, 'tls' | 'admission' | 'protocol'> {
   readonly outside: Outside | undefined
-  readonly instance: () => ProcessInstance | null
+  readonly instance: () => ProcessInstance
   readonly ownAddress: () => string | undefined
   readonly statements: () => readonly string[]
   /** The open link with a peer. */
@@ -38,7 +38,7 @@ export class Dialing {
   readonly #dialers = new Map<NodeId, Dialer>()
   readonly #handedOverAt = new WeakMap<Route, number>()
   /** The open questions about twins, each with the instance that it names. */
-  readonly #questions = new Set<{ readonly node: NodeId; readonly instance: ProcessInstance | null }>()
+  readonly #questions = new Set<{ readonly node: NodeId; readonly instance: ProcessInstance }>()
   readonly #series = randomBytes(12).toString('base64url')
   #attempts = 0
   #peers: ReadonlyMap<NodeId, PeerAddress> = new Map()
@@ -163,7 +163,7 @@ export class Dialing {
   }
 
   /** ID9: a stall changes the id. If a link with the new id overtook a question with the old one, the peer would see two processes. */
-  instanceFor(peer: NodeId | undefined): ProcessInstance | null {
+  instanceFor(peer: NodeId | undefined): ProcessInstance {
     return [...this.#questions].find(({ node }) => node === peer)?.instance ?? this.#options.instance()
   }
 

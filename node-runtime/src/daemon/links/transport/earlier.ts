@@ -10,7 +10,7 @@ import type { Link } from './link.ts'
 export interface Newcomer extends ProcessInstance {
   /** It only asks whether there is a twin, and wants no link. */
   readonly asks: boolean
-  /** Null: a question, or an older program. */
+  /** Null: a question. */
   readonly attempt: Attempt | null
 }
 
@@ -30,7 +30,7 @@ export async function earlierThan(
   number: number,
   boundMs: number,
 ): Promise<Earlier> {
-  if (link === undefined || link.instance === null) return NONE
+  if (link === undefined) return NONE
   // It asks because it had no link, and may have opened this one meanwhile.
   if (newcomer.asks && link.instance.id === newcomer.id) return NONE
   const { attempt } = newcomer

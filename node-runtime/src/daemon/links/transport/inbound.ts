@@ -5,7 +5,6 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { DIAL_ONLY_SINCE } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { RefusedLink } from '@baton/shared/wire/peer-links'
@@ -37,6 +36,7 @@ import {
   formatInstance,
   INSTANCE_HEADER,
   instanceIn,
+  NO_INSTANCE,
   NO_TWIN_HEADER,
   QUESTION_PATH,
 } from './instance.ts'
@@ -70,8 +70,7 @@ export interface InboundOptions {
   /** Called for each link and question of a process that is no twin. */
   readonly onRequest: (node: NodeId, request: { readonly asks: boolean; readonly isDialOnly: boolean }) => void
   readonly hasRoomFor: (certificate: NodeCertificate) => boolean
-  /** Null: nothing is sent about the process (ID9). */
-  readonly instance: (peer: NodeId | undefined) => ProcessInstance | null
+  readonly instance: (peer: NodeId | undefined) => ProcessInstance
   /** ID9: whether an earlier process of this node has a link here and answers. Never rejects. */
   readonly earlier: (node: NodeId, newcomer: Newcomer) => Promise<Earlier>
   /** The answer to a plain request of an admitted node; null when there is none. */
@@ -102,7 +101,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
     for (const [name, value] of Object.entries(dialOnlyFor(socket as TLSSocket))) headers.push(`${name}: ${value}`)
     headers.push(`${PROTOCOL_HEADER}: ${formatRange(protocol)}`, `${TRIAL_HEADER}: ${TRIAL}`)
     const own = instance(pending.get(socket as TLSSocket)?.node)
-    if (own !== null) headers.push(`${INSTANCE_HEADER}: ${formatInstance(own)}`)
+    headers.push(`${INSTANCE_HEADER}: ${formatInstance(own)}`)
   })
   const upgrades = http.createServer((request, response) => {
     const from = pending.get(request.socket as TLSSocket)
@@ -141,9 +140,10 @@ export function inboundLinks(options: InboundOptions): Inbound {
       socket.destroy()
       return
     }
-    if (request.url !== QUESTION_PATH && !acceptsDirection(request, socket, certificate, agreed.protocol)) return
+    if (request.url !== QUESTION_PATH && !acceptsDirection(request, socket, certificate)) return
     if (newcomer === null) {
-      open(request, socket, head, agreed.protocol)
+      refuseAdmitted(socket, NO_INSTANCE)
+      sendRefusalAnswer(socket, 'protocol', said)
       return
     }
     void queues.run(certificate.node, async () => {
@@ -157,7 +157,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
         attempt: attemptIn(request.headers),
       })
       if (!pending.has(socket)) return
-      if (known.kind === 'none') open(request, socket, head, agreed.protocol)
+      if (known.kind === 'none') open(request, socket, head, agreed.protocol, newcomer)
       else if (known.kind === 'later-attempt') socket.destroy()
       else {
         refuseAdmitted(socket, twinRefusal(certificate.node, known.place, place), 'identity-in-use')
@@ -166,20 +166,12 @@ export function inboundLinks(options: InboundOptions): Inbound {
     })
   })
 
-  /**
-   * RL1: only one of two nodes may open their link, or two links would cross. The one with the higher id decides: it dials if it only dials. An older
-   * program refuses that, so it may dial whenever it gets through.
-   */
-  function acceptsDirection(
-    request: IncomingMessage,
-    socket: TLSSocket,
-    { node, cluster }: NodeCertificate,
-    agreed: number,
-  ): boolean {
+  /** RL1: only one of two nodes may open their link, or two links would cross. The one with the higher id decides: it dials if it only dials. */
+  function acceptsDirection(request: IncomingMessage, socket: TLSSocket, { node, cluster }: NodeCertificate): boolean {
     const isHigher = node > admission.self
     if (isHigher && request.url !== REVERSE_PATH) {
       refuseAdmitted(socket, `${node} must wait until ${admission.self} dials it`, 'wrong-direction')
-    } else if (!options.isClosedTo(cluster) || agreed < DIAL_ONLY_SINCE || (isHigher && relays.has(endsOf(socket)))) {
+    } else if (!options.isClosedTo(cluster) || (isHigher && relays.has(endsOf(socket)))) {
       return true
     }
     sendRefusalAnswer(socket, 'wrong-direction', dialOnlyFor(socket))
@@ -192,7 +184,13 @@ export function inboundLinks(options: InboundOptions): Inbound {
     return cluster !== undefined && options.isClosedTo(cluster) ? { [DIAL_ONLY_HEADER]: '1' } : {}
   }
 
-  function open(request: IncomingMessage, socket: TLSSocket, head: Buffer, agreed: number): void {
+  function open(
+    request: IncomingMessage,
+    socket: TLSSocket,
+    head: Buffer,
+    agreed: number,
+    theirs: ProcessInstance,
+  ): void {
     const certificate = pending.get(socket)
     if (!certificate) return
     const { node, cluster } = certificate
@@ -215,7 +213,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
       port.release(socket)
       const relay = relays.get(endsOf(socket))
       const peer = { node, cluster, certificate, protocol: agreed, ...(relay === undefined ? {} : { relay }) }
-      onOpened({ peer, instance: instanceIn(request.headers), attempt: attemptIn(request.headers), webSocket, socket })
+      onOpened({ peer, instance: theirs, attempt: attemptIn(request.headers), webSocket, socket })
     })
   }
 

@@ -1,20 +1,18 @@
-/**
- * ID9 on the peer link: each side identifies its process in a header of the upgrade request or of the answer. A program that does not send this
- * header is neither asked nor refused.
- */
+/** ID9 on the peer link: each side identifies its process in a header of the upgrade request or of the answer. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 
 export const INSTANCE_HEADER = 'x-baton-instance'
-/** Path of a request that only asks whether there is a twin. It is always refused: by an older program because of the path. */
+/** Path of a request that only asks whether there is a twin. It is always refused. */
 export const QUESTION_PATH = '/twin'
-/** Header of such a refusal: no twin of the asking node has a link here. An older program does not send it. */
+/** Header of such a refusal: no twin of the asking node has a link here. */
 export const NO_TWIN_HEADER = 'x-baton-no-twin'
 /** Header of a refusal with the reason `identity-in-use`: where the earlier process runs. */
 export const EARLIER_HEADER = 'x-baton-earlier'
 /** Header of a request for a link, with its `Attempt`. */
 export const ATTEMPT_HEADER = 'x-baton-attempt'
+export const NO_INSTANCE = 'it does not identify its process'
 
 const INSTANCE = /^([\w-]{1,64}) ([\x20-\x7e]+)$/
 const QUESTION = 'baton-twin'

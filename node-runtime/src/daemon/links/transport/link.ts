@@ -3,14 +3,13 @@ import type { TLSSocket } from 'node:tls'
 import { assert } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Lane, LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
-import { FLOW_SINCE, LATENESS_SINCE } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import { Flow } from '@baton/shared/wire/flow'
 import type { LinkCloseReason, LinkedPeer } from '@baton/shared/wire/peer-links'
 import { placeOf } from '@baton/shared/wire/twins'
 import type { RawData, WebSocket } from 'ws'
 import { RoundTrip } from '../../../platform/round-trip.ts'
-import { remoteAddress, remoteHost } from '../../../platform/sockets/address.ts'
+import { remoteHost } from '../../../platform/sockets/address.ts'
 import { watchSilence } from '../../../platform/sockets/silent-socket.ts'
 import { answers } from './answers.ts'
 import { FAREWELL_MS, LOOKS_PER_SILENCE } from './constants.ts'
@@ -19,9 +18,9 @@ import { type Attempt, moveAnnouncement, moveIn, twinIn } from './instance.ts'
 /** An upgraded WebSocket over a checked TLS socket. */
 export interface OpenedSocket {
   readonly peer: LinkedPeer
-  /** Identifies this process of the peer; null: an older program does not send it (ID9). */
-  readonly instance: ProcessInstance | null
-  /** With which the peer has opened the link. Missing if this node has dialed, or the peer runs an older program. */
+  /** ID9: identifies this process of the peer. */
+  readonly instance: ProcessInstance
+  /** With which the peer has opened the link. Missing if this node has dialed. */
   readonly attempt?: Attempt | null
   readonly webSocket: WebSocket
   readonly socket: TLSSocket
@@ -56,7 +55,7 @@ const FAILING_LOOKS = { quiet: LOOKS_PER_SILENCE / 3, unanswered: LOOKS_PER_SILE
 
 export class Link {
   readonly peer: LinkedPeer
-  readonly instance: ProcessInstance | null
+  readonly instance: ProcessInstance
   readonly attempt: Attempt | null
   /** RL5: the number of the last attempt with which the other side wanted to replace this link. */
   announced = 0
@@ -65,8 +64,7 @@ export class Link {
   readonly #handler: LinkHandler
   readonly #silentMs: () => number
   #pingsToTrial: number = LIMITS.linkTrialPings
-  /** Null: in this version of the protocol, each frame is one WebSocket message. */
-  readonly #flow: Flow | null
+  readonly #flow: Flow
   readonly #roundTrip = new RoundTrip()
   /** How many bytes had arrived when nothing had followed a ping. */
   #quietAt: number | null = null
@@ -91,18 +89,14 @@ export class Link {
     this.#socket = socket
     this.#handler = handler
     this.#silentMs = silentMs
-    this.#flow =
-      peer.protocol < FLOW_SINCE
-        ? null
-        : new Flow({
-            now: () => performance.now(),
-            progressMs,
-            lateMs,
-            tellsLateness: peer.protocol >= LATENESS_SINCE,
-            write: (packet) => this.#write(packet),
-            onFrame: (frame) => handler.onMessage(frame),
-            onArriving: (lane) => handler.onArriving(lane),
-          })
+    this.#flow = new Flow({
+      now: () => performance.now(),
+      progressMs,
+      lateMs,
+      write: (packet) => this.#write(packet),
+      onFrame: (frame) => handler.onMessage(frame),
+      onArriving: (lane) => handler.onArriving(lane),
+    })
     webSocket.on('message', (data, isBinary) => this.#receive(data, isBinary))
     // ws reports broken framing and frames above the limit as errors, then closes.
     webSocket.on('error', (error: Error & { code?: string }) => {
@@ -146,26 +140,25 @@ export class Link {
       this.#end('queue-full')
       return false
     }
-    if (this.#flow === null) this.#write(frame)
-    else this.#flow.send(frame, traffic)
+    this.#flow.send(frame, traffic)
     return true
   }
 
   bufferedBytes(): number {
-    return this.#ended ? 0 : this.#webSocket.bufferedAmount + this.#withheldBytes + (this.#flow?.waitingBytes ?? 0)
+    return this.#ended ? 0 : this.#webSocket.bufferedAmount + this.#withheldBytes + this.#flow.waitingBytes
   }
 
   /** A peer that reads and sends no receipts fills the queue too. */
   keptBytes(): number {
-    return Math.max(this.bufferedBytes(), this.#flow?.awaitedBytes ?? 0)
+    return Math.max(this.bufferedBytes(), this.#flow.awaitedBytes)
   }
 
   hasRoom(): boolean {
-    return (this.#flow?.waitingBytes ?? 0) === 0 && this.bufferedBytes() < LIMITS.gossipUnreadBytes
+    return this.#flow.waitingBytes === 0 && this.bufferedBytes() < LIMITS.gossipUnreadBytes
   }
 
   width(): LinkWidth | null {
-    return this.#flow?.width ?? null
+    return this.#flow.width
   }
 
   usualTripMs(): number {
@@ -214,7 +207,7 @@ export class Link {
 
   /** Where the other side runs, for messages. */
   place(): string {
-    return this.instance === null ? remoteAddress(this.#socket) : placeOf(this.instance, remoteHost(this.#socket))
+    return placeOf(this.instance, remoteHost(this.#socket))
   }
 
   /**
@@ -245,7 +238,7 @@ export class Link {
   async closeInOrder(why = ''): Promise<void> {
     if (this.#ended) return
     this.#ended = true
-    this.#flow?.drain()
+    this.#flow.drain()
     this.flush()
     await new Promise<void>((resolve) => {
       this.#webSocket.once('close', () => resolve())
@@ -256,7 +249,7 @@ export class Link {
     this.#handler.onClose('stopped', '')
   }
 
-  /** EL1: on a path that has begun to lose large packets, an idle link hangs now, and not when it is needed. Pongs get no answer, in any version. */
+  /** EL1: on a path that has begun to lose large packets, an idle link hangs now, and not when it is needed. Pongs get no answer. */
   #fillPacket(): void {
     this.#socket.cork()
     for (let sent = 0; sent < LIMITS.linkTrialBytes; sent += FILLER.length) this.#webSocket.pong(FILLER)
@@ -306,8 +299,7 @@ export class Link {
     }
     // A plain view, so that the callers do not depend on Node's Buffer.
     const packet = new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
-    if (this.#flow === null) this.#handler.onMessage(packet)
-    else if (!this.#flow.receive(packet)) this.#end('protocol')
+    if (!this.#flow.receive(packet)) this.#end('protocol')
     // A peer may ask for receipts and read none.
     else if (!this.#mayKeep(this.bufferedBytes())) this.#end('queue-full')
   }

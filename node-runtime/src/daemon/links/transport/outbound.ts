@@ -37,6 +37,7 @@ import {
   formatInstance,
   INSTANCE_HEADER,
   instanceIn,
+  NO_INSTANCE,
   NO_TWIN_HEADER,
   QUESTION_PATH,
 } from './instance.ts'
@@ -53,8 +54,6 @@ type Answered =
   | { readonly result: 'no-twin' }
   /** The link is wanted no more, or the other side only dials and wants none on this way. */
   | { readonly result: 'needless' }
-  /** RL1: the other side does not know that a node with a higher id may dial. */
-  | { readonly result: 'too-old' }
   /** No answer, or the connection was lost. There is nothing to report. `why`: of the way, if that could not be opened. */
   | { readonly result: 'unreachable'; readonly why?: string }
 
@@ -67,8 +66,7 @@ export interface DialOptions {
   readonly tls: TlsIdentity
   readonly admission: Admission
   readonly protocol: ProtocolRange
-  /** Null: nothing is sent about the process (ID9). */
-  readonly instance: ProcessInstance | null
+  readonly instance: ProcessInstance
   /** RL1: this node accepts no connection of that peer. */
   readonly isDialOnly: boolean
   /** Called after the handshake. Null: the attempt ends there. */
@@ -101,7 +99,7 @@ export function dial(options: DialOptions): Promise<DialResult> {
   })
 }
 
-/** Asks a node without a link. Null when it gives no answer, as an older node does. Never rejects; ends within `HANDSHAKE_MS`. */
+/** Asks a node without a link. Null when it gives no answer. Never rejects; ends within `HANDSHAKE_MS`. */
 export async function askPeer(
   target: Omit<Target, 'way'>,
   path: string,
@@ -197,7 +195,7 @@ function headersOf(request: LinkRequest, { protocol, instance, isDialOnly }: Dia
   const headers = {
     ...USER_AGENT,
     [PROTOCOL_HEADER]: formatRange(protocol),
-    [INSTANCE_HEADER]: instance === null ? undefined : formatInstance(instance),
+    [INSTANCE_HEADER]: formatInstance(instance),
     [DIAL_ONLY_HEADER]: isDialOnly ? '1' : undefined,
     ...(request.kind === 'link'
       ? { [ATTEMPT_HEADER]: formatAttempt(request.attempt), [TRIAL_HEADER]: TRIAL }
@@ -214,8 +212,6 @@ function declined({ headers }: IncomingMessage, path: string, { node, protocol, 
   if (reason === 'wrong-direction') onDialOnly(headers[DIAL_ONLY_HEADER] !== undefined)
   if (path === QUESTION_PATH && headers[NO_TWIN_HEADER] !== undefined) return { result: 'no-twin' }
   if (reason === 'wrong-direction' && headers[DIAL_ONLY_HEADER] !== undefined) return { result: 'needless' }
-  if (reason === 'protocol' && path === REVERSE_PATH && headers[PROTOCOL_HEADER] === undefined)
-    return { result: 'too-old' }
   if (reason === 'identity-in-use') {
     const earlier = String(headers[EARLIER_HEADER] ?? 'an unknown place')
     return { result: 'refused', reason, by: 'them', why: `another process with this node's key runs at ${earlier}` }
@@ -256,9 +252,9 @@ function upgrade(
     webSocket.once('open', () => {
       // No handler is attached yet: frames that came with the answer wait until the link begins.
       webSocket.pause()
-      if (!agreed.ok) {
+      if (!agreed.ok || theirs === null) {
         webSocket.terminate()
-        return resolve({ result: 'refused', reason: 'protocol', by: 'us', why: agreed.why })
+        return resolve({ result: 'refused', reason: 'protocol', by: 'us', why: agreed.ok ? NO_INSTANCE : agreed.why })
       }
       const through = way.kind === 'relay' ? { relay: way.address } : {}
       const peer = { node, cluster, certificate, protocol: agreed.protocol, dialed: dialing.peer.address, ...through }

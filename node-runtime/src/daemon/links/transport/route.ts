@@ -33,8 +33,6 @@ const SIGN_MS = 2.5 * ASK_MS
 const FIREWALL = 'baton network firewall prints the rules'
 const ITS_PORT = `the other side runs, but its peer port is closed to this side. Open the port, or set links.dialOnly there; ${FIREWALL}`
 const OWN_PORT = `the other side runs, but does not reach the peer port of this side. Open the port, or set links.dialOnly here; ${FIREWALL}`
-const TOO_OLD =
-  'this side only dials, and the other side runs a version before 0.3.0, which must dial. Upgrade the other side'
 const NO_RELAY =
   'both sides only dial, and no relay has both. Check that a relay of links.relays runs, and that the other side does'
 
@@ -109,7 +107,6 @@ export class Route {
     const hasFailed = result.result === 'unreachable' || result.result === 'refused'
     if (hasFailed && way.kind === 'relay') this.#shun(way.address)
     if (result.result === 'no-twin' && this.waits && !this.#ports.isLower) this.#note(true, OWN_PORT)
-    else if (result.result === 'too-old') this.#note(true, TOO_OLD)
     else if (result.result === 'unreachable' && way.kind === 'proxy' && result.why !== undefined)
       this.#note(false, result.why)
   }

@@ -45,7 +45,7 @@ export class TwinQuestions {
     this.#jobs.stop()
   }
 
-  /** Peers that do not answer or run an older program are left out. Never rejects. */
+  /** Peers that do not answer are left out. Never rejects. */
   async ask(): Promise<readonly TwinAnswer[]> {
     const { peers, ask } = this.#options
     const answers = await Promise.all(

@@ -4,9 +4,6 @@ import { agreedVersion, disagreement, type ProtocolRange } from '@baton/shared/w
 
 export const PROTOCOL_HEADER = 'x-baton-protocol'
 
-/** A program from before versions were negotiated sends no header. */
-const UNSAID: ProtocolRange = { min: 1, max: 1 }
-
 export function formatRange({ min, max }: ProtocolRange): string {
   return `${min}-${max}`
 }
@@ -19,8 +16,8 @@ export type AgreedProtocol =
 export function agreeOn(ours: ProtocolRange, headers: IncomingHttpHeaders, who: string): AgreedProtocol {
   const said = headers[PROTOCOL_HEADER]
   const match = /^(\d{1,6})-(\d{1,6})$/.exec(String(said))
-  if (said !== undefined && match === null) return { ok: false, why: `malformed range of protocol versions: ${said}` }
-  const theirs = match === null ? UNSAID : { min: Number(match[1]), max: Number(match[2]) }
+  if (match === null) return { ok: false, why: `malformed range of protocol versions: ${said}` }
+  const theirs = { min: Number(match[1]), max: Number(match[2]) }
   const protocol = agreedVersion(ours, theirs)
   if (protocol !== null) return { ok: true, protocol }
   return { ok: false, why: disagreement('peer', { who: 'this node', ...ours }, { who, ...theirs }) }

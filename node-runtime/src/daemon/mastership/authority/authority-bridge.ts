@@ -17,7 +17,7 @@ import type { Trust } from '@baton/shared/trust/authority-keys'
 import { boundTo } from '@baton/shared/trust/binding'
 import { verifyOffer } from '@baton/shared/trust/offer'
 import { peekStatement, signStatement, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
-import { type FromAuthority, noticeFrames, PROMISES_SINCE, SWITCHOVER_SINCE } from '@baton/shared/wire/control'
+import { type FromAuthority, noticeFrames } from '@baton/shared/wire/control'
 import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/wire/control-link'
 import type { Credentials } from '../../chain/verification/credentials.ts'
 import type { TwinWatch } from '../../membership/twins/twin-watch.ts'
@@ -76,8 +76,6 @@ export interface ArbiterNodeHandler {
 export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   readonly #ports: AuthorityBridgePorts
   #link: ControlLink | null = null
-  /** The agreed version of the last session (PV1). */
-  #protocol = 0
   /** The last table, if it did not verify: the notices that announce a new key or a newcomer come after it (ID1, MB42). */
   #unverified: Jws | null = null
   /** A challenge that is answered once the node has stored it. A newer one replaces it, because its session has ended. */
@@ -127,7 +125,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   onUp: ControlLinkHandler['onUp'] = (welcome) => {
     this.#refusal = null
-    this.#protocol = welcome.protocol
     this.#ports.twins?.welcomed()
     // Revocations first: the statements shown next may complete a restore, and it must not grant anything to a revoked node (RG8).
     this.tellNotices(this.#ports.notices())
@@ -201,7 +198,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   onHeard: ControlLinkHandler['onHeard'] = ({ report, version, claimAfterMs, frozen = null }) => {
     if (this.#ports.arbiterNode !== null) return
-    if (this.#protocol >= PROMISES_SINCE) this.#frozen = frozen
+    this.#frozen = frozen
     this.#ports.enqueue({ kind: 'heardByAuthority', report, version, claimAfterMs })
   }
 
@@ -267,14 +264,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   }
 
   async request(request: UnsignedRequest): Promise<void> {
-    if (request.t === 'switchover' && this.#protocol < SWITCHOVER_SINCE) {
-      this.#warn(
-        'switchover-refused',
-        'PROTOCOL_VERSION',
-        `${request.why}, but not before the control plane is upgraded`,
-      )
-      return
-    }
     const { generation, epoch } = request.token
     const reply = await this.#ask({ ...request, token: { generation, epoch } })
     if (!reply.ok) this.#warnRefused(request, reply)

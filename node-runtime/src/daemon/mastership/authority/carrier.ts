@@ -2,7 +2,7 @@
 
 import type { ErrorCode } from '@baton/shared/base/errors'
 import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
-import { CARRIES_SINCE, type PeerMessage, type RelayClaim } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage, RelayClaim } from '@baton/shared/formats/peer-messages'
 import { type NodeCertificate, STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
 import { typeOf, verifyStatement } from '@baton/shared/trust/statements'
 import type { CarriedReply, ControlLink } from '@baton/shared/wire/control-link'
@@ -29,15 +29,11 @@ export class Carrier {
   }
 
   async onRequest(from: NodeId, message: RelayClaim): Promise<void> {
-    const { cluster, linked, send } = this.#ports
+    const { linked, send } = this.#ports
     const peer = linked().find(({ node }) => node === from)
     if (peer === undefined) return
     const { request } = message
     const { signed, ...reply } = await this.#carry(peer, message)
-    // A control plane before 0.3.0 signs no answers, but the grant in its answer proves itself.
-    if (signed === undefined && reply.ok && peer.cluster !== cluster) {
-      send(from, { t: 'inform', credentials: [reply.state.credential] })
-    }
     send(from, { t: 'relayReply', request, reply: signed ?? JSON.stringify({ t: 'reply', request, ...reply }) })
   }
 
@@ -53,8 +49,7 @@ export class Carrier {
     if (!verified.ok || verified.payload.node !== node || verified.payload.cluster !== cluster) {
       return refused('STATEMENT_INVALID', `not a ${kind} of ${node}`)
     }
-    const nonce = peer.protocol >= CARRIES_SINCE ? request : undefined
-    return this.#ports.carry(cluster, kind, { statement, certificate, nonce })
+    return this.#ports.carry(cluster, kind, { statement, certificate, nonce: request })
   }
 
   #admits(cluster: ClusterId): boolean {

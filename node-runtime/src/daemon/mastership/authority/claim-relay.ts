@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto'
 import { isErrorCode } from '@baton/shared/base/errors'
 import type { ClusterId, Jws, NodeId } from '@baton/shared/base/ids'
-import { CARRIES_SINCE, type PeerMessage, type RelayReply } from '@baton/shared/formats/peer-messages'
+import type { PeerMessage, RelayReply } from '@baton/shared/formats/peer-messages'
 import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { typeOf, verifyStatement } from '@baton/shared/trust/statements'
@@ -12,7 +12,7 @@ import { parseFromAuthority } from '@baton/shared/wire/control-schemas'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { Pending } from '../../../platform/pending.ts'
 
-type Peer = Pick<LinkedPeer, 'node' | 'cluster' | 'protocol'>
+type Peer = Pick<LinkedPeer, 'node' | 'cluster'>
 
 export interface ClaimRelayPorts {
   readonly trust: Pick<Trust, 'authorityKeys'>
@@ -54,7 +54,7 @@ export class ClaimRelay {
     // A repeated statement has the same bytes. A carrier that could guess the number would keep a refusal ready for it.
     const request = randomInt(NONCES)
     const message = { t: 'relayClaim', request, claim: statement, certificate: certificate() } as const
-    const asked = this.#carriers(kind).filter(({ node }) => send(node, message))
+    const asked = this.#carriers().filter(({ node }) => send(node, message))
     if (asked.length === 0) return Promise.resolve(null)
     const unanswered = new Map(asked.map((peer) => [peer.node, kind === 'claim' && peer.cluster === cluster]))
     return this.#pending.wait(
@@ -85,11 +85,9 @@ export class ClaimRelay {
   }
 
   /** All nodes of this cluster. Of the others, the last carrier and a new random choice, so that repeats find one that reaches the authority. */
-  #carriers(kind: SignedKind): readonly Peer[] {
+  #carriers(): readonly Peer[] {
     const { cluster, linked } = this.#ports
-    const able = linked().filter(
-      (peer) => peer.protocol >= CARRIES_SINCE || (kind === 'claim' && peer.cluster === cluster),
-    )
+    const able = linked()
     const foreign = able
       .filter((peer) => peer.cluster !== cluster)
       .map((peer) => ({ peer, place: peer.node === this.#carrier ? -1 : Math.random() }))

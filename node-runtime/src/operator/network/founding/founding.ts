@@ -32,7 +32,7 @@ import { type NamedSites, namedSitesProblem } from '../plan.ts'
 export interface Founding {
   readonly genesis: Genesis
   readonly authorityUrl: string
-  /** A site of the nodes, or `outside`. Absent: unknown. Programs before 0.4.0 refuse a founding that has it. */
+  /** A site of the nodes, or `outside`. Absent: unknown. */
   readonly controlPlaneSite?: SiteId | undefined
   /** In the order of genesis. */
   readonly members: readonly MemberFile[]

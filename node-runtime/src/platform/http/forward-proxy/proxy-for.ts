@@ -1,7 +1,8 @@
 /** Decides whether a request goes through the company's proxy: `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, also in lower case. */
+
 import { BlockList, isIP } from 'node:net'
 import { BatonError } from '@baton/shared/base/errors'
-import { isLoopback } from '../../sockets/address.ts'
+import { bareHost, isLoopback } from '../../sockets/address.ts'
 
 export interface ForwardProxy {
   readonly secure: boolean
@@ -20,7 +21,7 @@ export function proxyFor({ protocol, hostname, port }: URL, environment: NodeJS.
   const secure = protocol === 'https:' || protocol === 'wss:'
   const name = secure ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const value = (environment[name.toLowerCase()] || environment[name] || '').trim()
-  const host = hostname.replace(/^\[|\]$/g, '')
+  const host = bareHost(hostname)
   // A SOCKS proxy is for other programs on the host. Any proxy would look for a loopback address on its own host.
   if (value === '' || /^socks/i.test(value) || isLoopback(host)) return null
   const direct = (environment.no_proxy || environment.NO_PROXY || '').split(/[\s,]+/).filter((entry) => entry !== '')
@@ -33,9 +34,7 @@ export function unusedProxy(address: string, environment: NodeJS.ProcessEnv = pr
   const { protocol, hostname } = new URL(address)
   const name = /^(https|wss):/.test(protocol) ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const isSocks = /^\s*socks/i.test(environment[name.toLowerCase()] || environment[name] || '')
-  return isSocks && !isLoopback(hostname.replace(/^\[|\]$/g, ''))
-    ? ` (${name} is a SOCKS proxy, which Baton does not use)`
-    : ''
+  return isSocks && !isLoopback(bareHost(hostname)) ? ` (${name} is a SOCKS proxy, which Baton does not use)` : ''
 }
 
 /** @param entry of `NO_PROXY`: `*`, a domain with all names in it, an address, or a network such as `10.0.0.0/8`; a port may follow */
@@ -70,7 +69,7 @@ function readProxy(name: string, value: string): ForwardProxy {
   const user = `${decoded(url.username)}:${decoded(url.password)}`
   return {
     secure,
-    host: url.hostname.replace(/^\[|\]$/g, ''),
+    host: bareHost(url.hostname),
     port: Number(url.port || (secure ? 443 : 80)),
     authorization: user === ':' ? null : `Basic ${Buffer.from(user).toString('base64')}`,
   }

@@ -2,13 +2,14 @@
  * Connects through the company's proxy with CONNECT, also without TLS: a WebSocket needs it. `node:http` alone cannot do that in every version that
  * Baton runs on, and an HTTP client would cost a master tens of milliseconds to load.
  */
+
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import { lookup } from '../../program/name-lookups.ts'
 import { USER_AGENT } from '../../program/version.ts'
-import { formatAddress } from '../../sockets/address.ts'
+import { bareHost, formatAddress } from '../../sockets/address.ts'
 import { tlsOver } from '../../sockets/tls-over.ts'
 import { http } from '../node-http.ts'
 import { type ForwardProxy, proxyFor } from './proxy-for.ts'
@@ -22,7 +23,7 @@ export function tunnelAgent(address: string, environment: NodeJS.ProcessEnv = pr
   if (proxy === null) return undefined
   const secure = url.protocol === 'https:' || url.protocol === 'wss:'
   const target = formatAddress({
-    host: url.hostname.replace(/^\[|\]$/g, ''),
+    host: bareHost(url.hostname),
     port: Number(url.port || (secure ? 443 : 80)),
   })
   const agent = secure ? new HttpsAgent() : new http.Agent()

@@ -68,7 +68,7 @@ export function admitTransaction(
   return { ...failure(check.code === 'MODULE_BUSY' ? 'BUSY' : 'TRANSACTION_REJECTED', why), reason }
 }
 
-/** HI4. Released client libraries know the doubt by its words. */
+/** HI4. `readRefusal` knows the doubt by its words. */
 function refusedAt({ why, refusal = '' }: Misfit, reader: Pick<ChainReader, 'stateValue'>, tip: Height): Admission {
   const first = firstBlock(reader)
   if (refusal !== 'EXPIRED' || !lacksIds(first, tip))

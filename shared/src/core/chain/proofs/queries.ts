@@ -51,7 +51,6 @@ export interface QueryAnswer {
   readonly value: unknown
   /** The entry that the application names for this path; null when it names none. */
   readonly proof: AnswerProof | null
-  /** Missing in answers of older versions. */
   readonly reads?: QueryReads
   /** Why the node cannot know whether this is the present state, such as `cut-off`. Missing: it can. */
   readonly stale?: string

@@ -90,7 +90,7 @@ export function canSend({ first }: Keeping, height: number): boolean {
 /**
  * RT7: a node that takes a state gives up its own blocks. Only to be faster, it does so if no peer relies on them, and it would get those again that it wants.
  * @param own `isNew`: it has begun without blocks, and not caught up since. `fetches`: it is configured to fetch the earlier ones.
- * @param others those that have told. Nodes of earlier versions do not, and drop nothing.
+ * @param others those that have told.
  */
 export function mayGiveUpBlocks(
   own: Keeping & { readonly isNew: boolean; readonly fetches: boolean; readonly archives: boolean },

@@ -106,14 +106,7 @@ export interface Call {
 /** Of such an action, and of an argument. */
 export const CALL_NAME = /^[a-z][a-zA-Z0-9-]{0,63}$/
 
-/** A union that a release has published never grows in the published types, or a program with a case for each member would not compile any more. */
-interface LaterActions {
-  /** @internal */
-  readonly call: Call
-}
-export type LaterAction = LaterActions[keyof LaterActions]
-
-export type OwnedAction = PlainAction | ProposalAction | LaterAction
+export type OwnedAction = PlainAction | ProposalAction | Call
 
 export type BundleAction = OwnedAction | MemberAction
 

@@ -3,13 +3,13 @@
 import type { Hash, PublicKey } from '../../../base/ids.ts'
 import type { ApplicationEvent } from '../application.ts'
 import { type Action, type AnyTransaction, actionsOf, applicationActions, type Receipt } from '../types.ts'
-import type { LaterAction, PlainAction } from './actions.ts'
+import type { Call, PlainAction } from './actions.ts'
 
 /** An action that took effect. */
 export interface Effect {
   /** The position, from 0, of the transaction's action that it is, or that executed it. */
   readonly part: number
-  readonly action: Action | PlainAction | LaterAction
+  readonly action: Action | PlainAction | Call
   /** The key that signed first: it pays, unless the action names another account. */
   readonly signer: PublicKey
   /** The transaction that proposed it, if an approval executed it. */

@@ -18,7 +18,7 @@ export function namedIn(transaction: AnyTransaction): Named {
   return named
 }
 
-/** Also the keys that became writers of a record. Clients of 0.2.0 would refuse a transaction that is found by these, so `namedIn` leaves them out. */
+/** Also the keys that became writers of a record. A search by account does not find these, so `namedIn` leaves them out. */
 export function namedBy(effects: readonly Effect[]): Named {
   const named = { records: new Set<string>(), accounts: new Set<PublicKey>() }
   for (const { action, signer } of effects) {

@@ -9,7 +9,7 @@ import { compareFitness } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { formatNonce, nextToken, RECOVER_MARK, registry } from './known.ts'
+import { formatNonce, nextToken, registry } from './known.ts'
 import { questionLeftMs, repeatUnanswered } from './question.ts'
 import type { ElectionState, KnownRegistry, Suspicion } from './types.ts'
 import { adoptView } from './view.ts'
@@ -74,7 +74,7 @@ export function makeClaim(
     ...token,
     version: known.version,
     node,
-    nonce: formatNonce(state.nonceSeed, token) + (recover ? RECOVER_MARK : ''),
+    nonce: formatNonce(state.nonceSeed, token),
     evidence: evidence(why, now),
     durableIndex,
     coming: comingStandby(state, now),
@@ -103,7 +103,7 @@ function againstRunningMaster(
 }
 
 function evidence(why: Suspicion, now: Instant): ClaimEvidence {
-  // An older arbiter knows no other evidence, and refuses this one while it hears the master.
+  // The arbiter decides this by `comparison`. Without that, it refuses the claim while it hears the master.
   if (why.kind === 'unfit') return { kind: 'silence', forMs: 0 }
   if (why.kind !== 'silence' && why.kind !== 'lost') return why
   return { kind: why.kind, forMs: Math.floor(now - why.since) }

@@ -73,12 +73,9 @@ export function formatNonce(seed: string, asked: Token): string {
   return `${seed}-${asked.generation}-${asked.epoch}`
 }
 
-/** RG2: ends the nonce of a claim with `recover`. A grant repeats the nonce, and so shows what was asked for. */
-export const RECOVER_MARK = '-r'
-
-/** Whether a grant with this nonce answers the claim of this process, with `recover` or without. */
+/** Whether a grant with this nonce answers the claim of this process. */
 export function isAsked({ asked }: ElectionState, nonce: string): boolean {
-  return asked !== null && (nonce === asked.nonce || nonce === asked.nonce + RECOVER_MARK)
+  return nonce === asked?.nonce
 }
 
 /** RG13: this node has promised a later generation. It claims nothing in this one, and a decision that arrives now was not shown, so it has no effect. */

@@ -35,7 +35,7 @@ function paceOf({ state, now }: CurrentStep): Pace {
   let { heartbeatMs, suspectAfterMs } = settings
   for (const { linkUp, heartbeat } of peers.values()) {
     if (!linkUp || heartbeat === null) continue
-    // A peer without a changed policy, also one of a version before 0.3.0, has the timings that this node had before.
+    // A peer without a changed policy has the timings that this node had before.
     const its: Pace = heartbeat.policy ?? settings.change?.firstPace ?? settings
     if (its.heartbeatMs < heartbeatMs) heartbeatMs = its.heartbeatMs
     if (its.suspectAfterMs > suspectAfterMs) suspectAfterMs = its.suspectAfterMs

@@ -52,7 +52,7 @@ export type ToAuthority =
       readonly t: 'shown'
       readonly credential: Credential | null
       readonly reshape: Jws | null
-      readonly memory?: RegistryMemory | undefined
+      readonly memory: RegistryMemory
     }
   /** Results of decided heights (a signed `ResultReport`). */
   | { readonly t: 'results'; readonly report: Jws }

@@ -85,11 +85,6 @@ export interface SignerView {
   /** SG11: the fork that an operator has ordered on this host; null if there is none. May throw. */
   readonly fork: () => Fork | null
   /**
-   * SG11: the other nodes of the cluster that may be unable to read a log entry with a chain id. `older` run a version
-   * that cannot read it. `away` are not connected, so their version is unknown.
-   */
-  readonly chainIdBlockers: () => { readonly older: readonly string[]; readonly away: readonly string[] }
-  /**
    * The last signature in CometBFT's own `priv_validator_state.json`; null if there is none. May throw.
    * @param chain if given, the file counts only if its signed bytes name this chain
    */
@@ -343,14 +338,12 @@ function isFarAbove(place: SignPlace | null, request: SignPlace): boolean {
 
 /**
  * SG11: the chain id to add to a sign state that has none; null if nothing is to be added now. The id comes from the
- * first request above the last signature, once every node of the cluster can read chain ids.
+ * first request above the last signature.
  */
 function chainIdToAdd(view: SignerView, request: SignRequest): string | null {
   const { last, chain } = view.signState()
   if (chain !== undefined || request.chain === undefined) return null
-  const { older, away } = view.chainIdBlockers()
-  const isAllowed = last === null || comparePlaces(request, last) > 0
-  return isAllowed && older.length + away.length === 0 ? request.chain : null
+  return last === null || comparePlaces(request, last) > 0 ? request.chain : null
 }
 
 /**
@@ -365,9 +358,6 @@ function* applyFork(view: SignerView, fence: Fence, request: SignRequest): SignW
   if (fork?.to !== to || afterFork(view.signState(), fork) === null) {
     return from === undefined ? null : { kind: 'other-chain', fork: { from, to } }
   }
-  const { older } = view.chainIdBlockers()
-  if (older.length > 0)
-    return { kind: 'not-recorded', why: `a fork needs Baton 0.4.0 on every node: upgrade or stop ${older.join(', ')}` }
   // Forget the fence, because its height belongs to the old chain.
   fence.seen = null
   // If the state has no chain id, a master without the fork order may already have signed in the new chain.

@@ -65,9 +65,10 @@ export function signRules(signState: SignState, request: SignRequest, token: Tok
   // precommit may never reach the network.
   const locks = step === 'precommit' && block !== null && earlierLock === null
   const next = locks ? { height, block, token } : lock?.height === height ? lock : null
-  const state = { ...signState, last: { height, round, step, content, date }, lock: next }
-  const keepsRound = signState.earlier !== undefined || request.mayKeepRound === true
-  return { kind: 'sign', state: keepsRound ? { ...state, earlier: inRound } : state }
+  return {
+    kind: 'sign',
+    state: { ...signState, last: { height, round, step, content, date }, lock: next, earlier: inRound },
+  }
 }
 
 /** The steps that the cluster has signed in the round of `place`; none unless that is the round of its last signature. */

@@ -31,15 +31,14 @@ export interface Testimony {
   readonly words: readonly Omit<VotesSeen, 't'>[]
   /** So many of them must say the same: more than may lie, and two if there are two. */
   readonly needed: number
-  /** Too few masters could say anything: there is no other voter, or their programs are too old. */
+  /** Too few masters could say anything. */
   readonly isMissing: boolean
 }
 
-/** @param older the linked nodes whose programs time no votes */
-export function testimonyOf(state: NodeState, older: readonly NodeId[], now: Instant): Testimony {
+export function testimonyOf(state: NodeState, now: Instant): Testimony {
   const voters = votersNow(state).length
   const needed = Math.max(faultsTolerated(voters) + 1, Math.min(2, voters - 1))
-  const able = linkedMasters(state).filter(({ node }) => !older.includes(node))
+  const able = linkedMasters(state)
   const seen = fresh(state.delivery.seen, now)
   const words = able
     .flatMap(({ node }) => seen.get(node) ?? [])
@@ -48,10 +47,8 @@ export function testimonyOf(state: NodeState, older: readonly NodeId[], now: Ins
 }
 
 /** Whether the votes of this member are later than those of the others. */
-export function hasLateVotes(state: NodeState, older: readonly NodeId[], now: Instant): boolean {
-  return (
-    vouched(testimonyOf(state, older, now), ({ lateMs, standsOut }) => (standsOut ? lateMs : 0)) >= LIMITS.lateVoteMs
-  )
+export function hasLateVotes(state: NodeState, now: Instant): boolean {
+  return vouched(testimonyOf(state, now), ({ lateMs, standsOut }) => (standsOut ? lateMs : 0)) >= LIMITS.lateVoteMs
 }
 
 /** How many blocks the other members are ahead of this node. */

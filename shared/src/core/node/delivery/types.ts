@@ -30,8 +30,7 @@ export interface Watch {
   readonly token: Token
   /** Whether each of the last looks has found a fault, since the last error. */
   readonly looks: readonly boolean[]
-  /** The number of errors, and when the last was reported. */
-  readonly errors: number
+  /** When the last error was reported. */
   readonly reportedAt: Instant
   /** The first of the errors that have followed each other without a break. */
   readonly since: Instant

@@ -31,14 +31,11 @@ export function lookAtDelivery(step: CurrentStep, measured: Measured): void {
 }
 
 function tellCluster(step: CurrentStep, { unserved }: Measured): void {
-  const { config, peers, delivery, guard, results } = step.state
+  const { config, peers, results } = step.state
   const { node, cluster } = config.election
-  const { watch } = delivery
-  const isRecent = watch !== null && step.context.now - watch.reportedAt < 2 * LIMITS.errorEveryMs
-  const hasFailed = isRecent && sameToken(watch.token, guard.token) && watch.errors >= LIMITS.errorThreshold
   const holdsOnly = results.differing !== null && isCurrent(step.state) && !isGivenUp(step.state)
-  if (unserved.length === 0 && !hasFailed && !holdsOnly) return
-  const message = { t: 'delivery', unserved, failed: hasFailed ? watch.token : null, holdsOnly } as const
+  if (unserved.length === 0 && !holdsOnly) return
+  const message = { t: 'delivery', unserved, holdsOnly } as const
   hearDelivery(step, node, message)
   for (const [peer, of] of peers.links) if (of === cluster) sendTo(step, peer, message)
 }
@@ -56,7 +53,7 @@ function watchMaster(step: CurrentStep, master: NodeId, measured: Measured): voi
   const { now } = step.context
   const { node } = state.config.election
   const before = watchOf(state)
-  const testimony = testimonyOf(state, measured.older, now)
+  const testimony = testimonyOf(state, now)
   const gap = gapOf(state, testimony)
   const own = measured.engines.find((engine) => engine.node === node)
   const height = own?.chain?.standing?.height
@@ -80,25 +77,22 @@ function watchMaster(step: CurrentStep, master: NodeId, measured: Measured): voi
     setDelivery(step, { watch: { ...before, looks, gap, engineFrom } })
     return
   }
-  const errors = now - before.reportedAt < LIMITS.errorForgetMs ? before.errors + 1 : 1
   const { token } = before
   const isBetter = better !== undefined
   const since = now - before.reportedAt < 2 * LIMITS.errorEveryMs ? before.since : now
   setDelivery(step, {
-    watch: { token, looks: [], errors: isBetter ? errors : 0, reportedAt: now, since, gap, engineFrom },
+    watch: { token, looks: [], reportedAt: now, since, gap, engineFrom },
   })
   step.events.push({ kind: 'master-error', master, ...fault })
-  // An older arbiter counts nothing. The master then asks for a switchover itself.
-  if (state.election.view?.errors !== undefined)
-    step.send.push({
-      kind: 'masterError',
-      error: { token, ...fault, forMs: Math.round(now - since), couldDoBetter: isBetter },
-    })
+  step.send.push({
+    kind: 'masterError',
+    error: { token, ...fault, forMs: Math.round(now - since), couldDoBetter: isBetter },
+  })
 }
 
 function watchOf({ delivery: { watch }, guard: { token } }: NodeState): Watch {
   if (watch !== null && sameToken(watch.token, token)) return watch
-  return { token, looks: [], errors: 0, reportedAt: NEVER, since: NEVER, gap: 0, engineFrom: null }
+  return { token, looks: [], reportedAt: NEVER, since: NEVER, gap: 0, engineFrom: null }
 }
 
 function notServing(master: NodeId): Fault {

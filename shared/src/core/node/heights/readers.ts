@@ -35,8 +35,8 @@ export function noteAwaited(step: CurrentStep, height: number): void {
 }
 
 /**
- * Only the proposer begins, and its proposal starts the others. If they began too, they would time out on a proposer that has not heard the reader, or
- * whose program is older. They begin only where they do not wait for the proposer.
+ * Only the proposer begins, and its proposal starts the others. If they began too, they would time out on a proposer that has not heard the reader.
+ * They begin only where they do not wait for the proposer.
  */
 export function beginIfAwaited(step: CurrentStep): void {
   const { state } = step

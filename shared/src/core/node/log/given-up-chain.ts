@@ -59,7 +59,7 @@ export function isOrdered({ election: { view }, results: { continuations }, chai
   const last = { height: chain.tip.height, tokens: chain.tokens.entries }
   return isLeftByOrder(last, config.election.cluster, {
     continuations,
-    overruled: view === null ? null : view.overruled,
+    overruled: view?.overruled ?? null,
   })
 }
 

@@ -87,11 +87,11 @@ export function followSyncSet(step: CurrentStep, view: RegistryView): void {
 
 /**
  * ID4, RG4: whether a view may remove a node from this master's sync set. Views are not signed, so a removal needs this master's own
- * reshape. An arbiter of an earlier version sends no statements, and its views are accepted.
+ * reshape.
  */
 function mayRemove({ guard, log: { reshape } }: NodeState, view: RegistryView): boolean {
   const { role } = guard
-  if (role.kind !== 'leading' || !sameToken(view, guard.token) || view.reshape === undefined) return true
+  if (role.kind !== 'leading' || !sameToken(view, guard.token)) return true
   // Such a view changes nothing.
   if (view.version <= role.required.version || role.required.everyNode) return true
   if (role.required.syncSet.every((node) => view.syncSet.includes(node))) return true

@@ -90,8 +90,7 @@ export function isSecondDisk(state: NodeState, node: NodeId, now: Instant): bool
   if (state.guard.policy.durability !== 'required' || view === null || !holdsOnly(state, node, now)) return false
   if (peers.get(node)?.linkUp !== true || revoked.has(node)) return false
   if (view.members.some((one) => one.node === node && one.noFailover)) return false
-  // An arbiter that counts no errors is of 0.4.0 or older, and adds no barred node.
-  return !isKeptOut(view, node, view.errors !== undefined)
+  return !isKeptOut(view, node, true)
 }
 
 /**

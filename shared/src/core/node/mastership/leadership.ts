@@ -6,7 +6,6 @@ import { sameToken, type Token } from '../../../base/ids.ts'
 import { setTimer } from '../../../base/step.ts'
 import type { RequiredSet } from '../../../formats/log/types.ts'
 import { isUnheard } from '../../mastership/election/detection.ts'
-import { RECOVER_MARK } from '../../mastership/election/known.ts'
 import type { KnownGrant } from '../../mastership/election/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { dropEarly, REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
@@ -26,7 +25,7 @@ import { resetResults } from '../results/results.ts'
 import { isCurrent, isLeading, tipHeight } from '../state.ts'
 
 /** A grant made this process master. Its log is authoritative from here on (GU3), unless it may come from an old disk (RG2). */
-export function beginLeading(step: CurrentStep, { mastership, syncSet, version, nonce }: KnownGrant): void {
+export function beginLeading(step: CurrentStep, { mastership, syncSet, version }: KnownGrant): void {
   const token = { generation: mastership.generation, epoch: mastership.epoch }
   const required = { token, version, syncSet, pending: [] }
   // Nothing was held before the first grant, and a recovering master believes no log.
@@ -39,7 +38,7 @@ export function beginLeading(step: CurrentStep, { mastership, syncSet, version, 
     )
     return
   }
-  runRestart(step, { kind: 'return', required, unguarded: nonce.endsWith(RECOVER_MARK) })
+  runRestart(step, { kind: 'return', required })
   // It waits for the other masters, and they may wait for it. Links that are open already have not carried this grant (NW2).
   informAll(step)
 }
@@ -49,7 +48,7 @@ export function resumeLeading(step: CurrentStep): void {
   const { guard, log } = step.state
   const { required } = guard.role.kind === 'returning' ? guard.role : log
   assert(required !== null, 'RG2: resuming without a required set on disk')
-  runRestart(step, { kind: 'return', required: everyNode(step.state, required), unguarded: false })
+  runRestart(step, { kind: 'return', required: everyNode(step.state, required) })
 }
 
 /** RG2: a returning master has read every log that counts. */

@@ -4,22 +4,13 @@
  */
 
 import { pauseAfter } from '../../../base/backoff.ts'
-import {
-  type ClusterId,
-  type Instant,
-  type Ms,
-  type NodeId,
-  type SiteId,
-  sameToken,
-  type UnixMs,
-} from '../../../base/ids.ts'
+import type { ClusterId, Instant, Ms, NodeId, SiteId, UnixMs } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import type { DatedMoment } from '../../../base/step.ts'
 import { newestSet, presentIn } from '../../../formats/members/member-list.ts'
 import { hasFailedTrial, waitOf } from '../../../formats/node-errors.ts'
 import { type Home, homeSite } from '../../mastership/home.ts'
 import { isUnfit } from '../../mastership/placement/single-move.ts'
-import { fresh } from '../delivery/told.ts'
 import type { NodeEvent } from '../io.ts'
 import { switchesWithin } from '../peers/fitness.ts'
 import { countsAsSlow } from '../peers/speed.ts'
@@ -154,13 +145,6 @@ export class PlannedMoves {
 /** Why this master should give way, and to which node, if there is one. */
 function wishToLeave(state: NodeState, isFull: MovesSources['isFull'], moment: DatedMoment) {
   const { node } = state.config.election
-  // PL2: an arbiter of 0.4.0 counts no errors, so the master passes on the verdict of its standby.
-  for (const [to, { failed }] of state.election.view?.errors === undefined
-    ? fresh(state.delivery.told, moment.now)
-    : []) {
-    if (failed !== null && sameToken(failed, state.guard.token))
-      return { to, why: `${to} has counted too many errors of ${node}` }
-  }
   if (!isFull(node)) return null
   // An unfit master gains nothing, unless an engine goes on without this network.
   const gainsNothing = isUnfit(state.peers.told.fitness) && state.config.engine !== true

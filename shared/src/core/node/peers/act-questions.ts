@@ -18,20 +18,17 @@ const ASK_AGAIN_MS = 500
 /** Asks the masters that have not answered yet. */
 export function askForActs<Known extends ActQuestions>(step: CurrentStep, known: Known): Known {
   const { config } = step.state
-  const { masterships, links, untold } = step.state.peers
+  const { masterships, links } = step.state.peers
   const { now } = step.context
   const asked = new Map(known.asked)
-  const answered = new Set(known.answered)
   for (const [cluster, { node }] of masterships) {
-    if (cluster === config.election.cluster || answered.has(cluster) || !links.has(node)) continue
-    // A program that is too old to answer counts as an empty answer.
-    if (untold.has(node)) answered.add(cluster)
-    else if (now - (asked.get(node) ?? Number.NEGATIVE_INFINITY) >= ASK_AGAIN_MS) {
+    if (cluster === config.election.cluster || known.answered.has(cluster) || !links.has(node)) continue
+    if (now - (asked.get(node) ?? Number.NEGATIVE_INFINITY) >= ASK_AGAIN_MS) {
       asked.set(node, now)
       sendTo(step, node, { t: 'wantActs', height: tipHeight(step.state) })
     }
   }
-  return { ...known, asked, answered }
+  return { ...known, asked }
 }
 
 export function noWitnesses(now: Instant): Witnesses {

@@ -33,7 +33,7 @@ export class BlockNames {
   /** All peers get the same object, so that the driver encodes it only once. */
   readonly #withHolders = new WeakMap<ProposalMessage, ProposalMessage>()
 
-  /** @param sites of the linked peers that take names */
+  /** @param sites of the linked peers */
   constructor(ports: NamingPorts, sites: ReadonlyMap<NodeId, SiteId>) {
     this.#ports = ports
     this.#sites = sites
@@ -87,7 +87,7 @@ export class BlockNames {
     return nodes.filter((node) => this.#holders.get(block)?.includes(node))
   }
 
-  /** None if the node is at this site, or takes no names. */
+  /** None if the node is at this site. */
   #neighboursOf(node: NodeId): readonly NodeId[] {
     const site = this.#sites.get(node)
     if (site === undefined || site === this.#ports.state().config.election.site) return []

@@ -33,7 +33,6 @@ export class NamedBlocks {
     this.#missing = new MissingLinks(ports, this.#sites)
   }
 
-  /** Only for a link of `NAMED_BLOCKS_SINCE` or later. Other peers get whole blocks, and are not asked for any. */
   linkOpened(peer: NodeId, site: SiteId): void {
     this.#sites.set(peer, site)
   }

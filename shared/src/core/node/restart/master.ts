@@ -23,26 +23,20 @@ type Returning = Phase<'reading' | 'checking' | 'executing'>
 /** A `return-waits` event is raised this often. */
 const TELL_MS = 3_000
 
-export function beginReading(step: CurrentStep, _: Restart, { required, unguarded }: Input<'return'>): Restart {
+export function beginReading(step: CurrentStep, _: Restart, { required }: Input<'return'>): Restart {
   runGuard(step, { kind: 'return', required })
-  return { kind: 'reading', unguarded, toldAt: step.context.now }
+  return { kind: 'reading', toldAt: step.context.now }
 }
 
 /** The logs that this master must read, or else recover. */
 export function lackedLogs({ restart: { phase }, guard }: NodeState): readonly NodeId[] {
-  return phase.kind === 'reading' && !phase.unguarded ? awaited(guard) : []
+  return phase.kind === 'reading' ? awaited(guard) : []
 }
 
-/** No time ends this phase, unless the arbiter is too old to grant a recovery. */
+/** No time ends this phase: a log that is not read may have a vote that this disk has lost. A master that lacks one asks for a recovery. */
 export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | Verdict {
-  const { guard, config } = step.state
-  const { now } = step.context
-  const missing = awaited(guard)
-  const isLate = guard.role.kind === 'returning' && now - guard.role.since >= patienceMs(config.election)
-  const isRead = missing.length === 0 || (phase.unguarded && isLate)
-  if (!isRead || !isSettled(step.state)) return waits(step, phase)
-  if (missing.length > 0) step.events.push({ kind: 'recovery-fallback', token: guard.token, missing })
-  return { kind: 'checking', witnesses: noWitnesses(now), toldAt: phase.toldAt }
+  if (awaited(step.state.guard).length > 0 || !isSettled(step.state)) return waits(step, phase)
+  return { kind: 'checking', witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
 export function hearWitness({ state }: CurrentStep, phase: Phase<'checking'>, input: Input<'acts'>): Restart {

@@ -18,8 +18,8 @@ export type Restart =
   | { readonly kind: 'attaching' }
   /** Such a heartbeat has come under `token`. The process copies as much log as the master names. */
   | { readonly kind: 'copying'; readonly token: Token }
-  /** It reads the logs of its required set. `unguarded`: an arbiter before 0.3.0 has answered `recover` with a clean grant. */
-  | ({ readonly kind: 'reading'; readonly unguarded: boolean } & Returning)
+  /** It reads the logs of its required set. */
+  | ({ readonly kind: 'reading' } & Returning)
   /** It compares its log with the acts that the other clusters have seen. */
   | ({ readonly kind: 'checking'; readonly witnesses: Witnesses } & Returning)
   /** They report no acts at the heights that they have decided, up to `height`. So it executes those first. */
@@ -29,7 +29,7 @@ export type Restart =
 
 export type RestartInput =
   /** The election has made this process master, by its disk or by a clean grant. */
-  | { readonly kind: 'return'; readonly required: RequiredSet; readonly unguarded: boolean }
+  | { readonly kind: 'return'; readonly required: RequiredSet }
   | { readonly kind: 'led' }
   | { readonly kind: 'deposed' }
   | { readonly kind: 'heartbeat'; readonly from: NodeId }

@@ -8,7 +8,7 @@ import { isLeading, lacksBlocks, type NodeState, tipHeight } from '../state.ts'
 const SAY_AGAIN_MS = 1_000
 
 /** The registry may already have noted the verification and leave the bar to an operator (RG9). Then there is nothing more to report. */
-export function noteBar(step: CurrentStep, { bars, quarantine = [] }: RegistryView): void {
+export function noteBar(step: CurrentStep, { bars, quarantine }: RegistryView): void {
   const { node } = step.state.config.election
   const known = quarantine.some((barred) => barred.node === node && barred.verified !== null)
   const barred = bars.includes(node) && !known

@@ -42,13 +42,9 @@ export class Asks {
     this.#request = parts.clock.wallNow()
   }
 
-  /**
-   * Null when no arbiter node has answered. The request may have been decided nevertheless.
-   * @param since the first version of the control protocol that has this request
-   */
-  async ask(ask: EdgeAsk, since = 0): Promise<Asked | null> {
-    const able = this.#sessions().filter(({ protocol }) => protocol >= since)
-    for (const { id } of able.slice(0, TRIED)) {
+  /** Null when no arbiter node has answered. The request may have been decided nevertheless. */
+  async ask(ask: EdgeAsk): Promise<Asked | null> {
+    for (const { id } of this.#sessions().slice(0, TRIED)) {
       const asked = await this.#askOne(id, ask)
       if (asked !== null) return asked
     }

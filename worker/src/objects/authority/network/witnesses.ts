@@ -39,17 +39,17 @@ export class Witnesses {
   async shown(socket: WebSocket, open: Open, message: Extract<ToAuthority, { t: 'shown' }>): Promise<void> {
     const { refusals, trust, cluster, sockets, registry, decide } = this.#parts
     const { id, node } = open
-    if (open.shown && message.memory?.isStored !== true) {
+    if (open.shown && message.memory.isStored !== true) {
       const why = 'a node may send `shown` unasked only once, at the start of its session'
       return refusals.frame(open, failure('PEER_UNEXPECTED', why))
     }
     sockets.keep(socket, { ...open, shown: true })
-    const credential = message.memory?.hearsay ?? message.credential
+    const credential = message.memory.hearsay ?? message.credential
     const verified = await verifyShown(trust, cluster.cluster, { ...message, credential })
-    const memory = message.memory && (await verifyMemory(trust, cluster.cluster, message.memory))
+    const memory = await verifyMemory(trust, cluster.cluster, message.memory)
     const unknown = namedBy(
       registry(),
-      memory?.view?.members ?? [],
+      memory.view?.members ?? [],
       verified.ok ? verified.value.grant : null,
       credential,
     )

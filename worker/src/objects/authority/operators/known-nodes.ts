@@ -33,7 +33,7 @@ export function knownNodes(cluster: ClusterId, state: RegistryState, now: Instan
       role: roleOf(registered),
       joinToken: joinTokenOf(certificate),
       noFailover: registered.noFailover,
-      ...(report === null ? {} : { policyNumber: report.policy ?? null }),
+      ...(report === null ? {} : { policyNumber: report.policy }),
     }
   })
 }

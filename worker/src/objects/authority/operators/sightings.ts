@@ -106,7 +106,7 @@ export class Sightings {
     }
     if (isDeafStandby(registry, hearing, node, now))
       health.push({ code: 'not-following', why: 'this node does not hear its master' })
-    // Nodes before 0.3.0 name no round trip, and never name their links.
+    // The first report of a session names no round trip, and its links may still be opening.
     const told = report === null || (report.links ?? report.roundTripMs) === null ? {} : { links: report.links ?? null }
     const waits = reportedWait(registry, hearing, node, now) ?? undefined
     return {
@@ -114,7 +114,7 @@ export class Sightings {
       unheardMs: Math.round(now - lastSign),
       ...told,
       ...(session?.state === 'open' && now - session.at < LINKING_MS && { isLinking: true }),
-      ...(report === null ? {} : { policyNumber: report.policy ?? null }),
+      ...(report === null ? {} : { policyNumber: report.policy }),
       waits,
       ...(node === registry.master && this.#takeoverIn(registry)),
       height,

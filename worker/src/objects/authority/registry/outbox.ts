@@ -6,7 +6,7 @@ import { unreachable } from '@baton/shared/base/assert'
 import type { Outcome, RegistrySend, RequestRef } from '@baton/shared/core/mastership/registry/messages'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import { type FromAuthority, PROMISES_SINCE } from '@baton/shared/wire/control'
+import type { FromAuthority } from '@baton/shared/wire/control'
 import type { RequestAnswer } from '../../authority-api.ts'
 import { CLOSE, type Sockets } from '../sessions/sockets.ts'
 import type { Credentials } from './credentials.ts'
@@ -24,11 +24,6 @@ const SHOWS_STATE: { readonly [Name in RegistrySend['kind']]: boolean } = {
   closeSession: false,
   directory: false,
 }
-
-const CLOSED = {
-  superseded: 'replaced by a newer session of this node',
-  restore: 'the registry is being restored: open a new session',
-} as const
 
 export class Outbox {
   readonly #sockets: Sockets
@@ -67,7 +62,6 @@ export class Outbox {
   }
 
   async #wantShown({ session, offer }: Extract<RegistrySend, { kind: 'wantShown' }>): Promise<void> {
-    if (!this.#sockets.open().some(({ id, protocol }) => id === session && protocol >= PROMISES_SINCE)) return
     this.#sockets.send(session, { t: 'wantShown', offer: offer && (await this.#credentials.offer(offer)) })
   }
 
@@ -99,7 +93,7 @@ export class Outbox {
         this.#sockets.broadcast({ t: 'sessionClosed', node: send.node })
         break
       case 'closeSession':
-        this.#sockets.close(send.session, CLOSE[send.why], CLOSED[send.why])
+        this.#sockets.close(send.session, CLOSE.superseded, 'replaced by a newer session of this node')
         break
       case 'directory':
         this.#onGrant()

@@ -19,8 +19,8 @@ export interface Greeted {
   /** The agreed version of the control protocol. */
   readonly protocol: number
   /** ID9. */
-  readonly instance: ProcessInstance | undefined
-  readonly hasGrant: boolean | undefined
+  readonly instance: ProcessInstance
+  readonly hasGrant: boolean
 }
 
 /** Returns the node that has answered `challenge`. */
@@ -49,13 +49,16 @@ export async function acceptHello(
     const ours = { who: 'the authority', ...CONTROL_PROTOCOL }
     return failure('PROTOCOL_VERSION', disagreement('control', ours, { who: `the node ${node}`, ...said.protocol }))
   }
+  const { instance, hasGrant } = said
+  if (instance === undefined || hasGrant === undefined)
+    return failure('CHALLENGE_INVALID', 'the proof does not identify its process')
   const { peerAddress, apiAddress, priority, noFailover } = said
   const certified = { node, key, site, expiresAt, certificate: hello.certificate }
   return success({
     registered: { ...certified, peerAddress, apiAddress, priority, noFailover },
     chain: certificate.value,
     protocol,
-    instance: said.instance,
-    hasGrant: said.hasGrant,
+    instance,
+    hasGrant,
   })
 }

@@ -28,18 +28,17 @@ export type Attachment =
       readonly openedAt: UnixMs
       /** The agreed version of the control protocol. */
       readonly protocol: number
-      /** RG8: the node has sent `shown`, which a node that cannot promise may do once. */
+      /** RG8: the node has sent `shown`, which it may do once unasked. */
       readonly shown: boolean
-      /** ID9: the process of the node, and its source address. Older versions do not send `instance`. */
-      readonly instance?: ProcessInstance | undefined
-      readonly source?: string
+      /** ID9: the process of the node, and its source address. */
+      readonly instance: ProcessInstance
+      readonly source: string
     }
 
 export const CLOSE = {
   normal: 1000,
   refused: 4403,
   superseded: 4409,
-  restore: 4410,
   tooLarge: 1009,
   overloaded: 4429,
 } as const

@@ -1,7 +1,6 @@
 /**
  * ID9: when a second process of a node connects, the earlier one keeps its session if it still answers. It is asked over
- * the session, because a socket can look open long after its process has died. Older versions cannot answer; there the
- * newest session wins.
+ * the session, because a socket can look open long after its process has died.
  */
 
 import type { NodeId } from '@baton/shared/base/ids'
@@ -11,7 +10,7 @@ import type { Sockets } from './sockets.ts'
 
 export interface Newcomer {
   readonly node: NodeId
-  readonly instance: ProcessInstance | undefined
+  readonly instance: ProcessInstance
   readonly source: string
 }
 
@@ -31,12 +30,11 @@ export class Twins {
 
   /** Why the new process gets no session; null when no earlier process answers. */
   async objection({ node, instance, source }: Newcomer): Promise<string | null> {
-    if (instance === undefined) return null
     const earlier = this.#sockets.open().findLast((session) => session.node === node)
-    if (earlier?.instance === undefined) return null
+    if (earlier === undefined) return null
     const place = placeOf(instance, source)
     if (!(await this.#answers(earlier.id, place))) return null
-    return twinRefusal(node, placeOf(earlier.instance, earlier.source ?? ''), place)
+    return twinRefusal(node, placeOf(earlier.instance, earlier.source), place)
   }
 
   /** A session has answered the question. */

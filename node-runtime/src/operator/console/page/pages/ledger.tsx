@@ -6,7 +6,7 @@ import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/chain/types'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import type { Overview } from '@baton/shared/insight/overview'
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { BlockSummary, ExecutedTransaction } from '../../../../api/node-service.ts'
 import { withAccounts } from '../../../../client/shown-action.ts'
 import { Awaited, Card, Data, Facts, Mark, Pager, Said, Table } from '../parts/elements.tsx'
@@ -194,14 +194,9 @@ function StoredRecord({ name }: { name: string }) {
 function Found({ title, by, onlyIfAny = false }: { title: string; by: Record<string, string>; onlyIfAny?: boolean }) {
   const [before, setBefore] = useState<string | null>(null)
   const query = new URLSearchParams({ ...by, limit: String(PAGE_TRANSACTIONS), ...(before && { before }) })
-  // A node of 0.2.0 does not find a transaction by its effects, and refuses the parameter.
-  const [effects, setEffects] = useState('&effects=true')
   const { value, refusal } = useReading<{ transactions: readonly Listed[]; next: string | null }>(
-    `transactions?${query}${effects}`,
+    `transactions?${query}&effects=true`,
   )
-  useEffect(() => {
-    if (refusal?.error === 'BAD_REQUEST') setEffects('')
-  })
   if (onlyIfAny && before === null && !value?.transactions.length) return null
   return (
     <Card title={title}>

@@ -57,7 +57,7 @@ export function barRefusal(registry: FoundedRegistry, node: NodeId): Refusal | n
 
 /** RG5: whether a bar also keeps this node out of the sync set. One for its errors does not, where the master would stall without a second disk. */
 export function isKeptOut(
-  { bars, quarantine = [] }: Pick<RegistryView, 'bars' | 'quarantine'>,
+  { bars, quarantine }: Pick<RegistryView, 'bars' | 'quarantine'>,
   node: NodeId,
   needsSecondDisk: boolean,
 ): boolean {

@@ -25,5 +25,5 @@ export function handoverRefusal(
   if (pauseAt(view, wallClock) !== null) return refusal('PAUSED', 'switches are paused')
   const { expiresAt = NEVER, noFailover = false } = view.members.find((one) => one.node === node) ?? {}
   const unelectable = electionRefusal(view, { node, expiresAt, noFailover }, wallClock)
-  return unelectable ?? (isForced(view, isUnable) ? null : settlingFor(view.holds ?? [], node, wallClock))
+  return unelectable ?? (isForced(view, isUnable) ? null : settlingFor(view.holds, node, wallClock))
 }

@@ -37,11 +37,7 @@ export function judgeClaim(
   }
   if (registered === undefined) return refuse(refusal('UNKNOWN_NODE', `${claim.node} has never registered`))
   if (isRepeat(registry, claim)) return { kind: 'repeat' }
-  const wrong =
-    tokenRefusal(registry, claim) ??
-    placeRefusal(registry, claim) ??
-    founderRefusal(registry, hearing, claim) ??
-    durabilityRefusal(registry, claim)
+  const wrong = tokenRefusal(registry, claim) ?? placeRefusal(registry, claim) ?? durabilityRefusal(registry, claim)
   if (wrong !== null) return refuse(wrong)
   const barred = electionRefusal(
     registry,
@@ -164,16 +160,6 @@ function tokenRefusal(registry: FoundedRegistry, claim: Claim): Refusal | null {
 function placeRefusal(registry: FoundedRegistry, claim: Claim): Refusal | null {
   if (registry.syncSet.includes(claim.node) || claim.evidence.kind === 'lost') return null
   return refusal('NOT_ELECTABLE', `${claim.node} is not in the sync set`)
-}
-
-/**
- * RG8: a founder before 0.6.0 gets epoch 1 from an empty registry although it has a grant. It shows that grant before its first report, which
- * freezes the registry. A carried claim could overtake both.
- */
-function founderRefusal(registry: FoundedRegistry, hearing: Hearing, { node }: Claim): Refusal | null {
-  const isFounding = registry.generation === 0 && registry.epoch === 1 && node === registry.master
-  if (!isFounding || registry.acknowledged.has(node) || hearing.reports.has(node)) return null
-  return refusal('NOT_ELECTABLE', `${node} has not reported since it got epoch 1`, registry.policy.masterTtlMs)
 }
 
 /** Checks evidence that makes the registry skip RG3. */

@@ -20,7 +20,7 @@ export function openSession(state: State, input: Input<'sessionOpened'>, context
     at: context.now,
   })
   const superseded = older?.state === 'open' && older.id !== input.session
-  const send: RegistrySend[] = superseded ? [{ kind: 'closeSession', session: older.id, why: 'superseded' }] : []
+  const send: RegistrySend[] = superseded ? [{ kind: 'closeSession', session: older.id }] : []
   return stepOf({ ...state, hearing: { ...state.hearing, sessions } }, { send })
 }
 

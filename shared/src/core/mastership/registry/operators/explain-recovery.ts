@@ -73,7 +73,7 @@ export function waitLines(registry: FoundedRegistry, hearing: Hearing, context: 
   })
 }
 
-/** For a master that is silent, or from before 0.3.0. Which logs it has read is not known. */
+/** For a master that is silent. Which logs it has read is not known. */
 function recordedRecovery({ master, recovery, policy }: FoundedRegistry): Wait | null {
   if (recovery === null) return null
   const { syncSet, short = [], needsAll } = recovery.lastClean

@@ -43,7 +43,7 @@ export interface Explanation extends ErrorLists {
   readonly masterHeardMs: number | null
   /** Time since the start of the arbiter, which knows of no silence that is longer. */
   readonly listenedMs: number
-  /** EL6: the nodes that report an incomplete log. Missing if there are none, and before 0.5.0. */
+  /** EL6: the nodes that report an incomplete log. Missing if there are none. */
   readonly shortLogs?: readonly NodeId[]
 }
 
@@ -142,8 +142,8 @@ function policyLines(registry: FoundedRegistry, hearing: Hearing, { now }: Regis
   if (policyChange === undefined) return []
   const behind = [...members.keys()].sort().flatMap((node) => {
     const report = freshReport(registry, hearing, node, now)
-    const isBehind = report !== null && (report.policy ?? 0) < policyChange.sequence
-    return isBehind ? [`${describeLag(node, report.policy ?? null)}.`] : []
+    const isBehind = report !== null && report.policy < policyChange.sequence
+    return isBehind ? [`${describeLag(node, report.policy)}.`] : []
   })
   return [`Policy ${policyChange.sequence} is in force: ${describePolicy(policy)}.`, ...behind]
 }

@@ -15,7 +15,7 @@ import { tokenOf } from '../types.ts'
 import { raise } from './restore.ts'
 import { acceptIncomplete } from './restore-adopt.ts'
 import type { Operator, Ruling } from './ruling.ts'
-import { offering, openSessions, presentNodes } from './self-restore.ts'
+import { askAll, offering, presentNodes } from './self-restore.ts'
 
 type Cell<Known extends Created, Name extends OperatorAction['act']> = (
   state: RegistryState & { readonly registry: Known },
@@ -57,10 +57,8 @@ export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, N
   },
 }
 
-/** Nodes before 0.6.0 show their statements only in a new session. */
 function beginRestore(registry: Created, hearing: Hearing): Ruling {
-  const send = openSessions(hearing).map(({ id }) => ({ kind: 'closeSession', session: id, why: 'restore' }) as const)
-  return { ruling: 'change', registry, event: 'generation-raised', send }
+  return { ruling: 'change', registry, event: 'generation-raised', send: askAll(registry, hearing) }
 }
 
 /** Operations on a cluster that has a master. The compiler reports a missing one. */

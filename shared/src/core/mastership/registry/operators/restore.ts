@@ -97,10 +97,9 @@ export function directoryKnows(state: State, { grant }: Input<'directoryKnows'>)
   return learned(state, { ...registry, restore: { ...restore, elsewhere: grant } }, 'directory', evidence)
 }
 
-/** RG13: after an offer, only what a node has stored with its promise. An operator vouches for nodes that cannot promise. */
-function counts({ offer, restore }: Created, { memory }: Shown): boolean {
-  if (offer === undefined) return true
-  return memory === undefined ? restore?.only !== undefined : memory.isStored && memory.promised?.id === offer
+/** RG13: after an offer, only what a node has stored with its promise. */
+function counts({ offer }: Created, { memory }: Input<'shown'>): boolean {
+  return offer === undefined || (memory.isStored && memory.promised?.id === offer)
 }
 
 /** They are registered by now, and their certificates would fill the registry's row. */
@@ -186,8 +185,7 @@ function knowsMore(registry: Created, grant: Grant | null, reshape: Reshape | nu
 }
 
 /** RG13: the same for a promise or a view. */
-function remembersMore(registry: Created, memory: Shown['memory']): string | null {
-  const { promised, view } = memory ?? {}
+function remembersMore(registry: Created, { promised, view }: RegistryMemory<Offer>): string | null {
   if (promised && promised.generation >= registry.generation && promised.id !== registry.offer)
     return `it has promised generation ${promised.generation} to another registry`
   return view && isNewer(view, registry) ? 'it has seen a later state of the registry than the recorded one' : null

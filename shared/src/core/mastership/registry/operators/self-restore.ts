@@ -56,8 +56,7 @@ function nextStep(state: State, node: NodeId, session: string, now: Instant): Re
     // The last node that was awaited may have been revoked.
     const end = endOf(registry)
     if (end !== null) return changedTo({ hearing, registry: end.registry }, end.event, { who: node, ...end.about })
-    const asks = registry.offer !== undefined && !registry.restore.shown.has(node)
-    return stepOf(state, { send: asks ? [wantShown(registry, session)] : [] })
+    return stepOf(state, { send: registry.restore.shown.has(node) ? [] : [wantShown(registry, session)] })
   }
   const { at = -Infinity, pauseMs = 0 } = hearing.offered ?? {}
   if (now - at < pauseMs || offerObstacle(state, now) !== null) {
@@ -73,7 +72,7 @@ function nextStep(state: State, node: NodeId, session: string, now: Instant): Re
     who: node,
     why: 'every node has answered, so the registry restores itself',
   })
-  return { ...step, send: [...step.send, ...openSessions(hearing).map(({ id }) => wantShown(next.registry, id))] }
+  return { ...step, send: [...step.send, ...askAll(next.registry, hearing)] }
 }
 
 /** The registry with an offer. It needs an open session: that id is random, and no other registry has it. */
@@ -90,7 +89,7 @@ export function nextGeneration({ registry, hearing }: State): Generation {
   return (Math.max(registry.generation, ...signed.map((one) => one?.generation ?? 0)) + 1) as Generation
 }
 
-export function openSessions({ sessions }: Hearing): readonly { readonly node: NodeId; readonly id: string }[] {
+function openSessions({ sessions }: Hearing): readonly { readonly node: NodeId; readonly id: string }[] {
   return [...sessions].flatMap(([node, { state, id }]) => (state === 'open' ? { node, id } : []))
 }
 
@@ -111,11 +110,8 @@ function offerObstacle({ registry, hearing }: State, now: Instant): string | nul
     ([node, { session }]) => present.includes(node) && hearing.sessions.get(node)?.id === session,
   )
   const restore = { shown: new Map(heard), elsewhere: null }
-  const away = unanswered(registry, restore).filter((node) => !present.includes(node))
+  const away = [...new Set([...unanswered(registry, restore), ...present])].filter((node) => !restore.shown.has(node))
   if (away.length > 0) return `It waits for ${named(away)}. If a node is lost for good, fence it, and ${byHand}`
-  const unable = present.filter((node) => restore.shown.get(node)?.memory === undefined)
-  if (unable.length > 0)
-    return `It needs a promise of ${named(unable)}. Nodes before 0.6.0 give none: for them, stop any other control plane, and ${byHand}`
   const best = bestOf({ ...registry, restore })
   if (best === null || (best.doubt !== null && best.emptied.length === 0))
     return `All nodes answer, but their disks lack something (${best?.doubt ?? 'no node has shown a grant'}): ${byHand}`
@@ -135,6 +131,10 @@ export function whyStill(state: State, now: Instant): string | null {
       ? `If a node is lost for good, fence it, and run baton restore accept-incomplete ${cluster}`
       : (offerObstacle(state, now) ?? 'It restores itself within seconds')
   return `${why.slice(0, LIMITS.whyCharacters - end.length - 2)}. ${end}`
+}
+
+export function askAll(registry: Created, hearing: Hearing): readonly RegistrySend[] {
+  return openSessions(hearing).map(({ id }) => wantShown(registry, id))
 }
 
 function wantShown({ network, cluster, generation, restore, offer: id }: Created, session: string): RegistrySend {

@@ -13,7 +13,6 @@ import {
   type ShareEntry,
   type ShareMessageOf,
   SPLITS_MOST,
-  TEXTS_MOST,
   type Vouched,
 } from '../../../../formats/share-messages.ts'
 import { isSameRound } from '../sign-rules.ts'
@@ -241,8 +240,7 @@ export class Collector {
   #startSession(job: Job, others: readonly (readonly [NodeId, readonly string[]])[]): void {
     const { self, send, flush } = this.#ports
     const { share, ask, entry, voucher, earlier, texts, tries } = job
-    // A holder of version 0.4.0 signs the extension in any case, and needs a commitment for it.
-    const nonces = Array.from({ length: ask.skipsExtension === true ? TEXTS_MOST : texts.length }, () => share.nonce())
+    const nonces = texts.map(() => share.nonce())
     const commitments = Object.fromEntries([...others, [self, nonces.map(({ commitment }) => commitment)]])
     const id = ++this.#sessions
     job.sessions.set(id, { commitments, nonces, parts: new Map() })

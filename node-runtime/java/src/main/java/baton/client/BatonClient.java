@@ -150,7 +150,7 @@ public final class BatonClient implements AutoCloseable {
 
   /** Null if the reference was not executed with this content. */
   private Receipt firstExecution(Account signer, Action action, RefusedException refusal) {
-    // API32: a node that is behind the refusal may lack the execution that has caused it. Nodes before 0.4.0 do not name its height.
+    // API32: a node that is behind the refusal may lack the execution that has caused it.
     long height = refusal.receipt().map(Receipt::height)
         .orElseGet(() -> refusal.details().get("height") instanceof Long named && named >= 0 ? named : nodes.highest());
     Query.Reference used = read(Query.reference(References.payerOf(action, signer), References.of(action)).minHeight(height)).value().orElse(null);

@@ -1,8 +1,6 @@
 package baton.client;
 
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Why a node has refused a transaction.
@@ -15,19 +13,11 @@ record Refusal(boolean isFinal, boolean mayBeExecuted) {
   static final Set<String> CODES =
       Set.of("TRANSACTION_MALFORMED", "TRANSACTION_SIGNATURE", "TRANSACTION_NETWORK", "TRANSACTION_REJECTED", "BODY_TOO_LARGE");
   private static final Set<String> FINAL = Set.of("EXPIRED", "WRONG_SEQUENCE", "VERSION_CONFLICT");
-  /** Nodes up to 0.5.0 have only this sentence. It follows the code and the node's address, where no text of a user can be. */
-  private static final Pattern RELEASED = Pattern.compile(
-      "\\S+ \\S+ ([A-Z_]+):( its last height was \\d+(?:, the next block has \\d+)?\\. It may have been executed)?");
 
   /** @param error with one of {@link #CODES} */
   static Refusal of(BatonException error) {
     if (!error.code().equals("TRANSACTION_REJECTED")) return new Refusal(!error.code().equals("TRANSACTION_NETWORK"), false);
-    if (error.details().get("refusal") instanceof String cause) return of(cause, Boolean.TRUE.equals(error.details().get("mayBeExecuted")));
-    Matcher said = RELEASED.matcher(error.getMessage());
-    return said.lookingAt() ? of(said.group(1), said.group(1).equals("EXPIRED") && said.group(2) != null) : new Refusal(false, false);
-  }
-
-  private static Refusal of(String cause, boolean mayBeExecuted) {
-    return new Refusal(FINAL.contains(cause), mayBeExecuted);
+    boolean isFinal = error.details().get("refusal") instanceof String cause && FINAL.contains(cause);
+    return new Refusal(isFinal, Boolean.TRUE.equals(error.details().get("mayBeExecuted")));
   }
 }
