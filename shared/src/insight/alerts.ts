@@ -378,7 +378,7 @@ const TABLE = {
     meaning:
       'No peer gives the [earlier blocks](network/nodes.md#how-a-new-node-gets-the-chain), or the disk lacks room for them. The message says which.',
     remedy:
-      'Free space, or start a node that has all blocks. [Upgrade](upgrade/older-versions.md#while-older-programs-run) peers that run an older program. If all have dropped them, [fill the node from an archive](storage/archives.md#fill-a-node), or set `history.fetch = false`.',
+      'Free space, or start a node that has all blocks. If all peers have dropped them, [fill the node from an archive](storage/archives.md#fill-a-node), or set `history.fetch = false`.',
   },
   'archive-stuck': {
     ...stuck('this node cannot archive its blocks, so it drops none of them'),
@@ -475,7 +475,7 @@ const TABLE = {
     meaning:
       'This node cannot give a change of the members to the control plane, or cannot get one from it. Until then a newcomer gets no master, and a former member keeps its sessions.',
     remedy:
-      'The message says why. [Upgrade](upgrade/older-versions.md#while-older-programs-run) a control plane that runs an older program.',
+      'The message says why. [Check the control plane](network/control-plane.md#check-it) from the host of this node.',
   },
   'history-differs': {
     ...URGENT,
