@@ -43,18 +43,6 @@ groups:
           remedy: "check the configuration or the service discovery of Prometheus. If the target was removed on purpose, this alert ends within the hour"
   - name: baton-engine
     rules:
-      - alert: BatonValidatorOutOfSet
-        expr: max by (instance) (baton_alert{job="baton",code="out-of-set"}) == 1
-        labels: { severity: warn }
-        annotations:
-          summary: "the validator of {{ $labels.instance }} is jailed, or not in the validator set"
-          remedy: "baton status --url {{ $labels.instance }} says which. Fix the cause before you unjail it"
-      - alert: BatonValidatorNotVoting
-        expr: max by (instance) (baton_alert{job="baton",code=~"not-voting|engine-stalled"}) == 1
-        labels: { severity: warn }
-        annotations:
-          summary: "the cluster of {{ $labels.instance }} does not vote in the chain of its engine"
-          remedy: "the first line of baton status --url {{ $labels.instance }} says why"
       - alert: BatonValidatorUnknown
         expr: max by (instance) (baton_engine_ready) unless max by (instance) (baton_engine_voting)
         for: 30s
@@ -72,57 +60,26 @@ groups:
     rules:
       # Made from the table of alerts (docs/reference/alerts.md in the manual).
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-gap|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|cut-off|direct-link-stuck|disk-watch-stuck|engine-list-stuck|engine-stalled|history-stuck|index-stuck|key-shares|members-stuck|memory-short|missed-blocks|module-ended-node|needs-every-node|not-voting|out-of-set|paused|recovery-fallback|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|split|state-repaired|timing-tight|votes-unknown|webhook-stuck"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code!~"activation-stuck|archive-stuck|availability-stuck|block-damaged|catch-up-stuck|checkpoint-stuck|direct-link-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|missed-blocks|needs-every-node|paused|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|timing-tight|votes-unknown|webhook-stuck"}) == 1
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
-      - alert: BatonNodeWarning
-        expr: max by (instance, code) (baton_alert{job="baton",code=~"archive-gap|key-shares|memory-short|module-ended-node|slow-node|state-repaired"}) == 1
+      - alert: BatonNodeAlert
+        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|needs-every-node|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
+        for: 1m
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
           remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
-      - alert: BatonWorkStuck
-        expr: max by (instance, code) (last_over_time(baton_alert{code=~"activation-stuck|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|members-stuck|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|snapshot-stuck|webhook-stuck"}[5m])) == 1
-        for: 1m
-        labels: { severity: warn }
-        annotations:
-          summary: "background work of {{ $labels.instance }} cannot go on: {{ $labels.code }}"
-          remedy: "baton status shows the reason; for the control plane, baton explain CLUSTER"
-      # End of the made rules.
-      - alert: BatonNodeRunsTwice
-        expr: max by (instance) (baton_alert{job="baton",code="identity-in-use"}) == 1
-        labels: { severity: warn }
-        annotations:
-          summary: "two processes run with the key of one node, reported by {{ $labels.instance }}: the later one is refused, the chain continues"
-          remedy: "the log of {{ $labels.instance }} names both hosts: stop the copy. If nobody made a copy, the key is stolen: baton node revoke"
-      - alert: BatonRecoveryFallback
-        expr: max by (instance) (baton_alert{job="baton",code="recovery-fallback"}) == 1
-        labels: { severity: warn }
-        annotations:
-          summary: "{{ $labels.instance }} has ended a recovery without some logs, because the chain had stalled: with an old disk it may contradict a vote"
-          remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
-      - alert: BatonNeedsEveryNode
-        expr: max by (instance) (last_over_time(baton_alert{job="baton",code="needs-every-node"}[5m])) == 1
-        for: 1m
-        labels: { severity: warn }
-        annotations:
-          summary: "{{ $labels.instance }} is master, and has restarted without its arbiter: if any node of its cluster stops, the cluster does not vote"
-          remedy: "stop no node of that cluster, and bring the arbiter back"
-      - alert: BatonNetworkSplit
-        expr: max by (instance) (baton_alert{job="baton",code=~"split|cut-off"}) == 1
-        labels: { severity: warn }
-        annotations:
-          summary: "{{ $labels.instance }} reports that the network is split: nodes run, but do not reach each other"
-          remedy: "baton status says whether and where the chain continues: fix the connection between the sites"
-      - alert: BatonTimingTight
-        expr: max by (instance) (last_over_time(baton_alert{job="baton",code="timing-tight"}[5m])) == 1
+      - alert: BatonNodeAlert
+        expr: max by (instance, code) (last_over_time(baton_alert{code=~"timing-tight"}[5m])) == 1
         for: 5m
         labels: { severity: warn }
         annotations:
-          summary: "a round trip of {{ $labels.instance }} is too long for its timings: expect repeated rounds and needless switches"
-          remedy: "baton status --url {{ $labels.instance }} shows the round trips, and the preset that fits"
+          summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
+          remedy: "baton status --json --url {{ $labels.instance }} shows the reason, baton explain CLUSTER whether its cluster can still fail over"
+      # End of the made rules.
       - alert: BatonBlockDamaged
         expr: increase(baton_damaged_blocks_total[1h]) > 0 or baton_damaged_blocks > 0
         labels: { severity: warn }
@@ -269,10 +226,10 @@ groups:
   - name: baton-pages
     rules:
       - record: baton:page_due
-        expr: (max(baton:page_due{cause="BatonSafetyAtRisk"}) or vector(time() + 0)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"})
+        expr: (max(baton:page_due{cause="BatonSafetyAtRisk"}) or vector(time() + 0)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(Evidence)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|recovery-fallback|revoked-master|signed-twice|token-conflict"})
         labels: { cause: BatonSafetyAtRisk }
       - record: baton:sign_due
-        expr: (max by (instance, cluster, code) (last_over_time(baton:sign_due{cause="BatonSafetyAtRisk"}[2m])) or max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"}) * time() + 0) and max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(Evidence|NodeRunsTwice|RecoveryFallback)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict"})
+        expr: (max by (instance, cluster, code) (last_over_time(baton:sign_due{cause="BatonSafetyAtRisk"}[2m])) or max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(Evidence)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|recovery-fallback|revoked-master|signed-twice|token-conflict"}) * time() + 0) and max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(Evidence)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"identity-in-use|owner-key-claimed|recovery-fallback|revoked-master|signed-twice|token-conflict"})
         labels: { cause: BatonSafetyAtRisk }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonDiskFull"}) or vector(time() + 11)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"disk-full|disk-stopped"})
@@ -287,10 +244,10 @@ groups:
         expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonResultsDiffer"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"differs-from-master|differs-from-network|history-differs"}) * time() + 12) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"differs-from-master|differs-from-network|history-differs"})
         labels: { cause: BatonResultsDiffer }
       - record: baton:page_due
-        expr: (max(baton:page_due{cause="BatonPartition"}) or vector(time() + 13)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"})
+        expr: (max(baton:page_due{cause="BatonPartition"}) or vector(time() + 13)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"cut-off|side-lost|split"})
         labels: { cause: BatonPartition }
       - record: baton:sign_due
-        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonPartition"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"}) * time() + 13) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(NetworkSplit)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"side-lost"})
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonPartition"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"cut-off|side-lost|split"}) * time() + 13) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"cut-off|side-lost|split"})
         labels: { cause: BatonPartition }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonChainStalled"}) or vector(time() + 29)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"})
@@ -299,10 +256,10 @@ groups:
         expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonChainStalled"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"}) * time() + 29) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ChainStands)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"chain-stands|no-quorum"})
         labels: { cause: BatonChainStalled }
       - record: baton:page_due
-        expr: (max(baton:page_due{cause="BatonVoteLost"}) or vector(time() + 30)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"})
+        expr: (max(baton:page_due{cause="BatonVoteLost"}) or vector(time() + 30)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled"})
         labels: { cause: BatonVoteLost }
       - record: baton:sign_due
-        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonVoteLost"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"}) * time() + 30) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled"})
+        expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonVoteLost"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled"}) * time() + 30) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorUnknown)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled"})
         labels: { cause: BatonVoteLost }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonArbiterLost"}) or vector(time() + 55)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(ClusterFrozen)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"authority-down|cluster-frozen|no-majority"})
@@ -317,10 +274,10 @@ groups:
         expr: (max by (instance, cluster) (last_over_time(baton:sign_due{cause="BatonNotMonitored"}[2m])) or max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"}) * time() + 57) and max by (instance, cluster) (ALERTS{alertstate="firing",alertname=~"Baton(ClusterNotScraped|NoNodeScraped)"})
         labels: { cause: BatonNotMonitored }
       - record: baton:page_due
-        expr: (max(baton:page_due{cause="BatonRedundancyLost"}) or vector(time() + 112)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
+        expr: (max(baton:page_due{cause="BatonRedundancyLost"}) or vector(time() + 112)) and on () (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|recovery-fallback|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|cut-off|side-lost|split|chain-stands|no-quorum|engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old|activation-stuck|api-name-unknown|archive-gap|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|key-shares|members-stuck|memory-short|module-ended-node|needs-every-node|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|state-repaired|timing-tight|webhook-stuck"})
         labels: { cause: BatonRedundancyLost }
       - record: baton:sign_due
-        expr: (max by (instance, cluster, code) (last_over_time(baton:sign_due{cause="BatonRedundancyLost"}[2m])) or max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"}) * time() + 112) and max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|side-lost|chain-stands|no-quorum|former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})
+        expr: (max by (instance, cluster, code) (last_over_time(baton:sign_due{cause="BatonRedundancyLost"}[2m])) or max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|recovery-fallback|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|cut-off|side-lost|split|chain-stands|no-quorum|engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old|activation-stuck|api-name-unknown|archive-gap|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|key-shares|members-stuck|memory-short|module-ended-node|needs-every-node|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|state-repaired|timing-tight|webhook-stuck"}) * time() + 112) and max by (instance, cluster, code) (ALERTS{alertstate="firing",alertname=~"Baton(CannotFailOver|OrderWaits)"} or ALERTS{alertstate="firing",alertname="BatonNodeAlert",code!~"identity-in-use|owner-key-claimed|recovery-fallback|revoked-master|signed-twice|token-conflict|disk-full|disk-stopped|differs-from-master|differs-from-network|history-differs|cut-off|side-lost|split|chain-stands|no-quorum|engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled|authority-down|cluster-frozen|no-majority|application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old|activation-stuck|api-name-unknown|archive-gap|archive-stuck|availability-stuck|catch-up-stuck|checkpoint-stuck|direct-link-stuck|directory-stuck|disk-watch-stuck|engine-list-stuck|history-stuck|index-stuck|key-shares|members-stuck|memory-short|module-ended-node|needs-every-node|relay-stuck|renewal-stuck|repair-stuck|retention-stuck|scan-stuck|slow-node|snapshot-stuck|state-repaired|timing-tight|webhook-stuck"})
         labels: { cause: BatonRedundancyLost }
       - record: baton:page_due
         expr: (max(baton:page_due{cause="BatonDeadlineNear"}) or vector(time() + 114)) and on () (ALERTS{alertstate="firing",alertname="BatonNodeAlert",code=~"application-missing|backup-old|certificate-expires|clock-off|date-wrong|disk-fills|last-copy|program-old"})

@@ -102,38 +102,6 @@ tests:
               summary: "c1-n2:7101 does not answer with its metrics: its alerts are not seen, and its cluster may be unable to fail over"
               remedy: "restart the node; if it runs, the page Targets of Prometheus shows the error. baton explain CLUSTER shows whether the cluster can still fail over"
 
-  - name: a split has an alert of its own
-    interval: 15s
-    input_series:
-      - series: baton_alert{job="baton",instance="c1-n2:7101",code="cut-off"}
-        values: 1x4
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: BatonNodeAlert
-      - eval_time: 1m
-        alertname: BatonNetworkSplit
-        exp_alerts:
-          - exp_labels: { severity: warn, instance: "c1-n2:7101" }
-            exp_annotations:
-              summary: "c1-n2:7101 reports that the network is split: nodes run, but do not reach each other"
-              remedy: "baton status says whether and where the chain continues: fix the connection between the sites"
-
-  - name: a fallback alerts at once, and says what to check
-    interval: 15s
-    input_series:
-      - series: baton_alert{job="baton",instance="c1-n1:7101",code="recovery-fallback"}
-        values: 0x2 1x4
-    alert_rule_test:
-      - eval_time: 45s
-        alertname: BatonNodeAlert
-      - eval_time: 45s
-        alertname: BatonRecoveryFallback
-        exp_alerts:
-          - exp_labels: { severity: warn, instance: "c1-n1:7101" }
-            exp_annotations:
-              summary: "c1-n1:7101 has ended a recovery without some logs, because the chain had stalled: with an old disk it may contradict a vote"
-              remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
-
   - name: a restart with a short recovery alerts nobody, and a master that needs every node only warns
     interval: 15s
     input_series:
@@ -149,28 +117,12 @@ tests:
       - eval_time: 30s
         alertname: BatonNodeAlert
       - eval_time: 2m
-        alertname: BatonNeedsEveryNode
-        exp_alerts:
-          - exp_labels: { severity: warn, instance: "c2-n1:7101" }
-            exp_annotations:
-              summary: "c2-n1:7101 is master, and has restarted without its arbiter: if any node of its cluster stops, the cluster does not vote"
-              remedy: "stop no node of that cluster, and bring the arbiter back"
-
-  - name: timings that are too tight warn, and page nobody
-    interval: 15s
-    input_series:
-      - series: baton_alert{job="baton",instance="c1-n1:7101",code="timing-tight"}
-        values: 1x30
-    alert_rule_test:
-      - eval_time: 6m
         alertname: BatonNodeAlert
-      - eval_time: 6m
-        alertname: BatonTimingTight
         exp_alerts:
-          - exp_labels: { severity: warn, instance: "c1-n1:7101" }
+          - exp_labels: { severity: warn, instance: "c2-n1:7101", code: needs-every-node }
             exp_annotations:
-              summary: "a round trip of c1-n1:7101 is too long for its timings: expect repeated rounds and needless switches"
-              remedy: "baton status --url c1-n1:7101 shows the round trips, and the preset that fits"
+              summary: "c2-n1:7101 reports the alert needs-every-node"
+              remedy: "baton status --json --url c2-n1:7101 shows the reason, baton explain CLUSTER whether its cluster can still fail over"
 
   - name: a validator that misses blocks, is jailed, and then cannot be seen
     interval: 15s
@@ -191,8 +143,6 @@ tests:
       - eval_time: 15s
         alertname: BatonValidatorMissesBlocks
       - eval_time: 2m
-        alertname: BatonNodeAlert
-      - eval_time: 2m
         alertname: BatonValidatorUnknown
       - eval_time: 2m
         alertname: BatonValidatorMissesBlocks
@@ -201,20 +151,6 @@ tests:
             exp_annotations:
               summary: "5 of the last 100 blocks lack the vote of the validator of n1:7101"
               remedy: "if the master has not changed, check the load of its host, and the peers of its engine"
-      - eval_time: 2m
-        alertname: BatonValidatorNotVoting
-        exp_alerts:
-          - exp_labels: { severity: warn, instance: "n1:7101" }
-            exp_annotations:
-              summary: "the cluster of n1:7101 does not vote in the chain of its engine"
-              remedy: "the first line of baton status --url n1:7101 says why"
-      - eval_time: 2m
-        alertname: BatonValidatorOutOfSet
-        exp_alerts:
-          - exp_labels: { severity: warn, instance: "n1:7101" }
-            exp_annotations:
-              summary: "the validator of n1:7101 is jailed, or not in the validator set"
-              remedy: "baton status --url n1:7101 says which. Fix the cause before you unjail it"
       - eval_time: 4m
         alertname: BatonValidatorUnknown
         exp_alerts:
@@ -223,21 +159,6 @@ tests:
               summary: "n1:7101 cannot tell whether its cluster votes in the chain of its engine"
               remedy: "run baton status at another node of the cluster, and read the log of the engine"
 
-  - name: stuck work warns, and does not page
-    interval: 15s
-    input_series:
-      - series: baton_alert{job="baton",instance="c1-n1:7101",code="history-stuck"}
-        values: 1x10
-    alert_rule_test:
-      - eval_time: 2m
-        alertname: BatonNodeAlert
-      - eval_time: 2m
-        alertname: BatonWorkStuck
-        exp_alerts:
-          - exp_labels: { severity: warn, instance: "c1-n1:7101", code: history-stuck }
-            exp_annotations:
-              summary: "background work of c1-n1:7101 cannot go on: history-stuck"
-              remedy: "baton status shows the reason; for the control plane, baton explain CLUSTER"
   - name: a damaged block is reported, also if it was replaced between two scrapes
     interval: 15s
     input_series:

@@ -25,8 +25,8 @@ const CAUSES: readonly Cause[] = [
   {
     name: ALWAYS,
     summary: 'a key may be in use twice, or a member may contradict a vote',
-    rules: 'Evidence|NodeRunsTwice|RecoveryFallback',
-    codes: codesWith('of-safety').toSorted().join('|'),
+    rules: 'Evidence',
+    codes: [...codesWith('of-safety'), 'recovery-fallback'].toSorted().join('|'),
     seconds: 0,
   },
   {
@@ -44,8 +44,7 @@ const CAUSES: readonly Cause[] = [
   {
     name: 'BatonPartition',
     summary: 'nodes run, but do not reach each other',
-    rules: 'NetworkSplit',
-    codes: 'side-lost',
+    codes: 'cut-off|side-lost|split',
     seconds: 13,
   },
   {
@@ -58,8 +57,9 @@ const CAUSES: readonly Cause[] = [
   {
     name: 'BatonVoteLost',
     summary: 'a member or validator does not vote',
-    rules: 'MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorNotVoting|ValidatorOutOfSet|ValidatorUnknown',
-    codes: 'former-member|no-master|recovering|recovery-stuck|returning|signs-nothing|stalled',
+    rules: 'MasterSilent|MasterUnheard|NodeStalled|Recovering|ValidatorUnknown',
+    codes:
+      'engine-stalled|former-member|no-master|not-voting|out-of-set|recovering|recovery-stuck|returning|signs-nothing|stalled',
     seconds: 30,
   },
   {
@@ -90,8 +90,9 @@ const CAUSES: readonly Cause[] = [
   },
 ]
 
-export function pageRules(): string {
-  return [...CAUSES.map(record), AGAIN, ...CAUSES.map(page)].join('')
+/** @param warnings the codes that do not page */
+export function pageRules(warnings: string): string {
+  return [...CAUSES.map((cause) => record(cause, warnings)), AGAIN, ...CAUSES.map(page)].join('')
 }
 
 const due = (name: string) => `baton:page_due{cause="${name}"}`
@@ -103,10 +104,12 @@ const AGAIN = `\
 `
 
 /** The time at which the cause pages, and the same for each of its signs. Each keeps its value while it lasts, and a sign also through failed scrapes. */
-function record({ name, rules, codes, seconds }: Cause): string {
+function record({ name, rules, codes, seconds }: Cause, warnings: string): string {
   const firing = (filter: string) => `ALERTS{alertstate="firing",${filter}}`
   const ofCodes =
-    name === REST ? `code!~"${CAUSES.flatMap((one) => one.codes ?? []).join('|')}"` : codes && `code=~"${codes}"`
+    name === REST
+      ? `code!~"${CAUSES.flatMap((one) => one.codes ?? []).join('|')}|${warnings}"`
+      : codes && `code=~"${codes}"`
   const signs = [
     rules && firing(`alertname=~"Baton(${rules})"`),
     ofCodes && firing(`alertname="BatonNodeAlert",${ofCodes}`),

@@ -22,11 +22,11 @@ export async function writeArchive(name: string, { files }: Part, arch: Architec
 
 /** Not by `npm pack`, whose bytes depend on the umask and on the version of npm. */
 export async function writeNpmPackage(
-  name: 'node' | 'client',
+  name: 'node' | 'host' | 'client',
   { files, components }: Part,
   build: Build,
 ): Promise<void> {
   const stem = join(build.out, `baton-${name}-${build.version}`)
   await writeTar(`${stem}.tgz`, below('package', files), build)
-  writeFileSync(`${stem}.cdx.json`, sbom(`@baton/${name}`, components, build))
+  writeFileSync(`${stem}.cdx.json`, sbom(name === 'client' ? '@baton/client' : '@baton/node', components, build))
 }

@@ -13,7 +13,7 @@ import { type Build, filesIn } from './files.ts'
 import { writeImages } from './images.ts'
 import { ARCHITECTURES, type Architecture, NODE_VERSION } from './inputs.ts'
 import { writeJavaLibrary } from './java.ts'
-import { type Bundled, bundled, npmPart, type Parts, partsFor, together } from './parts.ts'
+import { type Bundled, bundled, forHosts, npmPart, type Parts, partsFor, together } from './parts.ts'
 import { needTools, ReleaseError, run } from './run.ts'
 import { sbom } from './sbom.ts'
 import { writeSystemPackage } from './system-packages.ts'
@@ -81,6 +81,7 @@ async function release(): Promise<void> {
   const program = await bundled(build)
   if (forms.includes('npm')) {
     await writeNpmPackage('node', npmPart(program), build)
+    await writeNpmPackage('host', forHosts(npmPart({ ...program, demo: [] })), build)
     const client = join(work, 'client')
     const components = await writeClientPackage(client)
     await writeNpmPackage('client', { components, files: filesIn(client) }, build)

@@ -62,6 +62,13 @@ export function npmPart(program: Bundled): Part {
   }
 }
 
+/** The same package without miniflare, which would bring workerd to a host that only runs a node. */
+export function forHosts({ files, components }: Part): Part {
+  const { miniflare: _, ...optionalDependencies } = manifest.optionalDependencies
+  const own = { path: 'package.json', text: `${JSON.stringify({ ...manifest, optionalDependencies }, null, 2)}\n` }
+  return { files: files.map((file) => (file.path === own.path ? own : file)), components }
+}
+
 export function partsFor(arch: inputs.Architecture, program: Bundled, build: Build): Parts {
   const baton = together([withVerifier(program, arch), nodeRuntime(arch), sodium(arch), koffi(arch)])
   const controlPlane = together([{ files: program.demo, components: [] }, miniflare(arch)])

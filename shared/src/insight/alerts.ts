@@ -15,7 +15,9 @@ export interface AlertRow {
   readonly notify: 'page' | 'warn' | 'webhook' | null
   /** EL9: a master with this alert does not go home. False where waiting does not help, and a switch does no harm. */
   readonly blocksHome: boolean
-  /** Its own rule in `monitoring/alerts.yml`, which the general rules then leave it to. */
+  /** Prometheus reports it only when it has lasted so long. */
+  readonly waitsMinutes?: number
+  /** The rule in `monitoring/alerts.yml` that finds it by another metric, in place of `BatonNodeAlert`. */
   readonly rule?: string
   readonly traits?: readonly AlertTrait[]
   /** HI1: what stuck background work means. Its message begins with this. */
@@ -63,14 +65,13 @@ const WARNING = { health: 'warning', notify: 'warn', blocksHome: false } as cons
 const EVENT = { health: null, notify: 'webhook', blocksHome: false } as const
 
 function stuck(effect: string, ...traits: readonly AlertTrait[]) {
-  return { ...WARNING, rule: 'BatonWorkStuck', traits: ['starts-at-zero', ...traits], effect } as const
+  return { ...WARNING, waitsMinutes: 1, traits: ['starts-at-zero', ...traits], effect } as const
 }
 
 const TABLE = {
   // The engine beside a node.
   'not-voting': {
     ...FAULT_OF_MASTER,
-    rule: 'BatonValidatorNotVoting',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['fix-engine'],
     meaning:
@@ -79,7 +80,6 @@ const TABLE = {
   },
   'out-of-set': {
     ...FAULT_OF_MASTER,
-    rule: 'BatonValidatorOutOfSet',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['decide'],
     meaning: 'The validator is jailed, or not in the validator set.',
@@ -87,7 +87,6 @@ const TABLE = {
   },
   'engine-stalled': {
     ...FAULT_OF_MASTER,
-    rule: 'BatonValidatorNotVoting',
     traits: ['of-engine', 'starts-at-zero', 'of-voting'],
     fix: ['fix-engine'],
     meaning: 'The engines get no new block: their chain has stalled, or they are cut off from it.',
@@ -145,7 +144,6 @@ const TABLE = {
   },
   split: {
     ...URGENT,
-    rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
     fix: ['fix-network'],
     meaning: 'The network is [split](operate/splits.md), and the chain continues on the side of this node.',
@@ -160,7 +158,6 @@ const TABLE = {
   },
   'cut-off': {
     ...FAULT,
-    rule: 'BatonNetworkSplit',
     traits: ['starts-at-zero', 'own-problem'],
     fix: ['fix-network'],
     meaning:
@@ -236,7 +233,7 @@ const TABLE = {
     health: 'warning',
     notify: 'warn',
     blocksHome: true,
-    rule: 'BatonNeedsEveryNode',
+    waitsMinutes: 1,
     traits: ['starts-at-zero', 'of-wait'],
     fix: ['wait', 'decide'],
     meaning: 'The master has restarted without its arbiter, and votes only while every node of its cluster runs.',
@@ -443,6 +440,14 @@ const TABLE = {
       'A changed certificate, key or list under `[api]` [has a fault](operate/host.md#files-that-are-read-again). The old certificate stays in use. Of a list, only the good entries count, so a client may be locked out.',
     remedy: 'The message names the file. Fix it before the next start.',
   },
+  'api-name-unknown': {
+    ...WARNING,
+    fix: ['fix-setting'],
+    setting: 'api.names',
+    meaning:
+      'A client has used an unknown host name for the API. Without `api.names`, the node accepts any name, so a web page in a browser could reach it.',
+    remedy: 'List the right names in `api.names`, and restart the node. It then refuses all others.',
+  },
   'disk-watch-stuck': {
     ...stuck('the free space of the disk is not known, so nothing warns before it is full', 'of-disk'),
     fix: ['decide'],
@@ -574,7 +579,7 @@ const TABLE = {
   },
   'timing-tight': {
     ...WARNING,
-    rule: 'BatonTimingTight',
+    waitsMinutes: 5,
     traits: ['starts-at-zero'],
     fix: ['decide'],
     meaning:
@@ -628,7 +633,6 @@ const TABLE = {
   },
   'recovery-fallback': {
     ...URGENT,
-    rule: 'BatonRecoveryFallback',
     traits: ['starts-at-zero', 'of-ledger'],
     fix: [],
     meaning:
@@ -754,7 +758,7 @@ const TABLE = {
     health: null,
     notify: 'warn',
     blocksHome: false,
-    rule: 'BatonWorkStuck',
+    waitsMinutes: 1,
     fix: ['decide'],
     meaning:
       'The control plane cannot put the master of this cluster into the master table. Clients that read the table find the old master.',

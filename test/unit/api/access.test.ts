@@ -64,7 +64,7 @@ async function serve(
   const note = (why: string | null) => {
     obstacle = why
   }
-  access = await openAccess(config, { log, inUse: () => {}, changed: () => api.accessChanged(), note })
+  access = await openAccess(config, { log, inUse: () => {}, changed: () => api.accessChanged(), note, unknownName: (alert) => void logged.push({ alert }) })
   const report = (error: unknown) => expect.fail(String(error))
   api = await startApi(createMemoryService(), {
     listen: LISTEN,
@@ -145,12 +145,12 @@ describe('the names of the API', () => {
     }
   })
 
-  test('[API11] a configuration without the setting lets every name through, and names the setting once for each', async () => {
+  test('[API11] a configuration without the setting lets every name through, and raises an alert with the setting for each', async () => {
     await serve({}, null)
     for (const host of ['ledger.bank', 'ledger.bank:80', 'other.bank']) {
       expect((await ask('/v1/status', { headers: { host } })).status).toBe(200)
     }
-    const told = (name: string) => ({ event: 'api-name-unknown', name, setting: `[api] names = ["${name}"]` })
+    const told = (name: string) => ({ alert: expect.stringContaining(`[api] names = ["${name}"]`) })
     expect(logged).toEqual([told('ledger.bank'), told('other.bank')])
   })
 })

@@ -56,6 +56,7 @@ export async function closedNetwork(majorities: readonly string[] = []) {
   async function serve(name: string) {
     const node = await prepare(name)
     const access = await openAccess(node.config, {
+      unknownName: () => {},
       log: { info: ignore, warn: ignore, error: ignore },
       inUse: ignore,
       note: ignore,

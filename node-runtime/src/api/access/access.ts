@@ -35,6 +35,8 @@ export interface AccessPorts {
   /** Called when other files count. */
   readonly changed: () => void
   readonly checkToken?: CheckToken
+  /** Gets the text of the alert `api-name-unknown`. */
+  readonly unknownName: (why: string) => void
   /** Called with why a file is not in use, or null. */
   readonly note: (why: string | null) => void
 }
@@ -48,7 +50,7 @@ export interface FilesInUse {
 /** @param texts as `SecretsWatch.open` takes them. @throws BatonError CONFIG_INVALID */
 export async function openAccess(
   config: Pick<NodeConfig, 'api' | 'listen' | 'advertise'>,
-  { log, inUse, changed, note, checkToken }: AccessPorts,
+  { log, inUse, changed, note, checkToken, unknownName }: AccessPorts,
   texts?: ApiTexts,
 ): Promise<ApiAccess> {
   const watch = await SecretsWatch.open(config.api.files, log, texts)
@@ -64,7 +66,7 @@ export async function openAccess(
   const names = knownNames(config, (name) => {
     const setting = `[api] names = ["${name}"]`
     const sentence = `a client uses the unknown name ${name} for this API: if it is right, add ${setting} to baton.toml, and other names are refused`
-    log.warn({ event: 'api-name-unknown', name, setting }, sentence)
+    unknownName(sentence)
   })
   const signed = checkToken && config.api.files.tokens !== undefined && new SignedTokens(checkToken)
   const jobs = new Jobs()

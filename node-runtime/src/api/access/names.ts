@@ -18,7 +18,7 @@ export interface KnownNames {
   readonly tell: ((name: string) => void) | null
 }
 
-/** @param tell for configurations without `api.names`: those of released versions have no such setting */
+/** @param tell for a configuration without `api.names` */
 export function knownNames(
   { api, listen, advertise }: Pick<NodeConfig, 'api' | 'listen' | 'advertise'>,
   tell: (name: string) => void,

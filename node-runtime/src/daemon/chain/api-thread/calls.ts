@@ -50,6 +50,8 @@ export interface MainThreadCalls extends MainThread {
   /** ID11: why a signed token is refused, or null. */
   checkToken(source: string, token: string): Promise<string | null>
   filesInUse(files: FilesInUse): Promise<void>
+  /** As in `AccessPorts`. */
+  unknownName(why: string): Promise<void>
   /** As `BackgroundWork.note`. */
   noteWork(work: Work, ...obstacle: Parameters<NoteObstacle>): Promise<void>
   blockDamaged(height: Height, why: string): Promise<void>

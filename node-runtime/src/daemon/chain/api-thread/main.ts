@@ -50,7 +50,14 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       reader = openReadOnlyChain(settings.dataFolder)
       const inUse = (files: FilesInUse) => void mainThread.filesInUse(files)
       const changed = () => api?.accessChanged()
-      const ports = { log, inUse, changed, note: noteOf('reload'), checkToken: mainThread.checkToken }
+      const ports = {
+        log,
+        inUse,
+        changed,
+        note: noteOf('reload'),
+        checkToken: mainThread.checkToken,
+        unknownName: (why: string) => void mainThread.unknownName(why),
+      }
       access = await openAccess(settings, ports, settings.apiTexts)
       index = openIndex(settings, reader, { load: mainThread.load, log, note: noteOf('index'), failed })
       const members = followStored(sha256, settings.founding, reader)

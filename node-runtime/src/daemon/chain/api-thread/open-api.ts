@@ -71,6 +71,8 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
       return status.readableTip()
     },
   }
+  let ofUnknownName: string | null = null
+  node.alert('api-name-unknown', () => ofUnknownName)
   const calls: MainThreadCalls = {
     ...mainThreadOf(service, transactions, slices, reportTo(log)),
     log: async (level, fields, sentence) => log[level](fields, sentence),
@@ -84,6 +86,9 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
     async filesInUse({ texts, expiresAtSeconds }) {
       carried.apiTexts = texts
       metrics.set('baton_api_certificate_expires_seconds', expiresAtSeconds)
+    },
+    async unknownName(why) {
+      ofUnknownName = why
     },
     noteWork: async (name, why, cause) => work.note(name, why, cause),
     blockDamaged: async (height, why) => repair.found(height, why),
