@@ -9,7 +9,7 @@ import type { Revocations } from './notices.ts'
 /** One input for each node whose key or join token is revoked and that the registry has not marked yet. */
 export function revokedInputs(registry: Registry, revocations: Pick<Revocations, 'of'>): readonly RegistryInput[] {
   if (registry.status === 'absent') return []
-  return [...registry.members.values()].flatMap(({ node, key, certificate, revoked }): RegistryInput[] => {
+  return [...registry.nodes.values()].flatMap(({ node, key, certificate, revoked }): RegistryInput[] => {
     const read = peekCertificate(certificate)
     const revocation = read.ok ? revocations.of(read.value) : null
     if (revocation === null || revoked === true) return []

@@ -7,7 +7,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     'a node outside the sync set gets a clean grant',
     'mastership/registry/grants/claim.ts',
     "if (claim.evidence.kind === 'lost') {",
-    "if (claim.evidence.kind === 'lost' && !registry.members.has(claim.node)) {",
+    "if (claim.evidence.kind === 'lost' && !registry.nodes.has(claim.node)) {",
     { focus: ['forgetSyncSet', 'loseSyncSet'], network: [4, 3], safetyMs: 30_000 },
   ),
   mutant(

@@ -56,7 +56,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'RG13 a restore needs every promise',
     defect('sync-set-restores', 'a restore waits only for the sync set', move('nothing', 'empty', 'stray'), [
       BEST,
-      'only ?? [...new Set([...members.keys(), ...listed])]',
+      'only ?? [...new Set([...nodes.keys(), ...listed])]',
       'only ?? []',
     ]),
   ),
@@ -118,7 +118,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'revoked-node-awaited',
     'a restore waits for a revoked node outside the sync set',
     move('nothing', 'empty', 'lostNode'),
-    [BEST, ' && members.get(node)?.revoked !== true', ''],
+    [BEST, ' && nodes.get(node)?.revoked !== true', ''],
   ),
   defect(
     'revoked-standby-skipped',
@@ -127,7 +127,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     [
       BEST,
       '!provesGrant(restore.shown.get(node))',
-      '!provesGrant(restore.shown.get(node)) && !registry.members.get(node)?.revoked',
+      '!provesGrant(restore.shown.get(node)) && !registry.nodes.get(node)?.revoked',
     ],
   ),
   defect('unsigned-generation-counts', 'a liar chooses the next generation', move('nothing', 'empty', 'liar'), [
@@ -185,7 +185,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'expired-token-refused',
     'an empty registry does not admit the nodes of a view',
     sceneSpec('expiredTokens'),
-    off(OFFER, '!registry.members.has(one.node)'),
+    off(OFFER, '!registry.nodes.has(one.node)'),
   ),
   defect(
     'witnesses-sampled-once',

@@ -23,7 +23,7 @@ const outside: Mutant = {
     {
       file: SWITCHOVER,
       find: 'if (!registry.syncSet.includes(node)) return',
-      replace: 'if (!registry.members.has(node)) return',
+      replace: 'if (!registry.nodes.has(node)) return',
     },
     {
       file: CLAIM,

@@ -230,7 +230,7 @@ export class EdgeAuthority implements WorldAuthority {
   #enforce(): void {
     for (const node of this.revoked) {
       const { registry } = this.state
-      const registered = registry.status === 'absent' ? undefined : registry.members.get(node)
+      const registered = registry.status === 'absent' ? undefined : registry.nodes.get(node)
       if (registered === undefined) continue
       const id = `revocation-${this.#revocations}:${node}`
       if (registered.revoked !== true) {

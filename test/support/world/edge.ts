@@ -106,7 +106,7 @@ export class Edge {
     if (!this.up || !host.alive || this.#sessionOf(host) !== null || !this.#ways.isWhole(host.node)) return
     const authority = this.#authority(host)
     if (authority.revoked.has(host.node)) return
-    if (host.hasExpiredToken && !(authority.state.registry as Created).members.has(host.node)) {
+    if (host.hasExpiredToken && !(authority.state.registry as Created).nodes.has(host.node)) {
       this.#comeBack(host)
       return
     }

@@ -84,7 +84,7 @@ export async function realNode() {
   function arbiterState(): ArbiterState {
     const { registry } = world.authorities.get(host.cluster)!.state
     if (registry.status !== 'founded') throw new Error('not founded')
-    const { network, cluster, founder, policy, members } = registry
+    const { network, cluster, founder, policy, nodes: members } = registry
     const names = [...members.keys()].sort()
     const config = { self: members.get(host.node)!, network, cluster, founder, policy, nodes: names }
     const started = startArbiter(config, NO_SEAT, 'a-life', world.now)

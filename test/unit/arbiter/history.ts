@@ -49,7 +49,7 @@ class Agreement {
 
   #decided({ value: { registry, proof } }: Accepted, nodes: number): void {
     if (registry.status !== 'founded') return
-    const { syncSet, master, orders, pause, frozen, lastGrant, members: known } = registry
+    const { syncSet, master, orders, pause, frozen, lastGrant, nodes: known } = registry
     const content = JSON.stringify([syncSet, master, orders, pause, frozen, lastGrant, [...known.keys()].sort()])
     this.#one(this.#byVersion, `version ${registry.version}`, registry.version, content)
     this.#one(this.#byToken, `token ${formatToken(lastGrant)}`, formatToken(lastGrant), JSON.stringify(lastGrant))

@@ -49,7 +49,7 @@ describe('founding', () => {
   })
 
   test('[MJ1] every arbiter node introduces itself, so the registry knows all of them', () => {
-    expect([...foundedNodes().known(B).members.keys()].sort()).toEqual([A, B, C])
+    expect([...foundedNodes().known(B).nodes.keys()].sort()).toEqual([A, B, C])
   })
 
   test('[MJ1] two nodes cannot form a majority', () => {

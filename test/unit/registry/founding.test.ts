@@ -59,7 +59,7 @@ test('[RG1] a new node, or a new address of a node, raises the version, and an u
 test('[RG2] the number of nodes in a cluster is limited', () => {
   const cluster = foundedCluster()
   for (let i = 0; i < 40; i++) cluster.register(`c1-n${i}` as typeof A)
-  expect(cluster.registry.members.size).toBe(32)
+  expect(cluster.registry.nodes.size).toBe(32)
   expect(cluster.register('c1-late' as typeof A).rejected?.code).toBe('UNKNOWN_NODE')
   expect(cluster.last?.rejected?.code).toBe('UNKNOWN_NODE')
   expect(cluster.state.hearing.sessions.has('c1-late' as typeof A)).toBe(false)

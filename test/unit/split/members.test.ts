@@ -1,6 +1,6 @@
 import type { ClusterId, Height, Instant, NodeId, SiteId, Token } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { type Cut, hearCut, NEW_WITNESS, type Witness } from '@baton/shared/core/mastership/placement/witness'
+import { type Cut, hearCut, NEW_WITNESS, type SplitHearing } from '@baton/shared/core/mastership/placement/witness'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { expect, test } from 'vitest'
 import { founders, withObserver, without, withVoter } from '../../support/samples/member-lists.ts'
@@ -21,7 +21,7 @@ function split(members: MemberList, decided: number, sites: readonly string[], s
   )
   const masters = nodes.filter(({ isMaster }) => isMaster).map((one) => ({ ...one, ...TOKEN, recovering: false }))
   const linksAt = (site: SiteId) => nodes.filter((one) => one.site === site).map(({ node }) => node)
-  let witness: Witness = NEW_WITNESS
+  let witness: SplitHearing = NEW_WITNESS
   const moves = new Set<string>()
   for (let now = 0; now <= LIMITS.splitWaitMs; now += LIMITS.splitWaitMs / 4) {
     for (const { cluster } of stranded.map((at) => masters[at]!)) {

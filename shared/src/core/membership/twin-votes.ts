@@ -5,11 +5,11 @@
  */
 import type { ClusterId, NodeId } from '../../base/ids.ts'
 
-export interface Witness {
+export interface VotingNode {
   readonly node: NodeId
   readonly cluster: ClusterId
 }
-export type Voter = Witness | 'authority'
+export type Voter = VotingNode | 'authority'
 
 /** True also when the votes are equal. */
 export function outvoted(own: ClusterId, having: readonly Voter[], refusing: readonly Voter[]): boolean {

@@ -83,12 +83,12 @@ const registrySchema = z.discriminatedUnion('status', [
 ])
 
 /** Reads a registry. Of repeated list items the last one counts. */
-export const createdSchema = registrySchema.transform((json): Created => {
-  const arbiterNodes = new Map(json.members.map((each) => [each.node, each] as const))
-  return { ...json, members: arbiterNodes, acknowledged: new Map(json.acknowledged) } as Created
+export const createdSchema = registrySchema.transform(({ members, ...json }): Created => {
+  const nodes = new Map(members.map((each) => [each.node, each] as const))
+  return { ...json, nodes, acknowledged: new Map(json.acknowledged) } as Created
 })
 
-/** Writes what `createdSchema` reads. */
-export function registryJson(registry: Created): unknown {
-  return { ...registry, members: [...registry.members.values()], acknowledged: [...registry.acknowledged] }
+/** Writes what `createdSchema` reads. On disk and on the wire, the nodes are called `members`. */
+export function registryJson({ nodes, ...registry }: Created): unknown {
+  return { ...registry, members: [...nodes.values()], acknowledged: [...registry.acknowledged] }
 }

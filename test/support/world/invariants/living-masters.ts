@@ -45,7 +45,7 @@ export class LivingMasters {
     if (this.#stranded.has(registry.master) || input.claim.comparison?.master !== undefined) return
     // The policy at the time of the claim counts, which may be another than at that of a report (PO1).
     const { masterTtlMs, suspectAfterMs } = registry.policy
-    for (const node of registry.members.keys()) {
+    for (const node of registry.nodes.keys()) {
       const sign = this.#signs.get(node)
       if (sign === undefined || !sameToken(sign.token, registry) || sign.ageMs >= suspectAfterMs) continue
       const answerDueAt = (sign.askedAt ?? Infinity) + suspectAfterMs / 2 + 2 * sign.roundTripMs

@@ -142,7 +142,7 @@ export class Promises {
   /** The nodes that have seen a registry, and are not revoked. */
   #counted(cluster: ClusterId): readonly Host[] {
     const { revoked, state } = this.#scene.authorities.get(cluster)!
-    const known = [...(state.registry as Created).members.values()]
+    const known = [...(state.registry as Created).nodes.values()]
     return known.flatMap((one) => (one.revoked || revoked.has(one.node) ? [] : this.#scene.hosts.get(one.node)!))
   }
 }

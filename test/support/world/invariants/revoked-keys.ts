@@ -56,7 +56,7 @@ export class RevokedKeys {
     { state: { registry: is } }: RegistryStep,
   ): void {
     if (was.status !== 'founded' || is.status !== 'founded' || was.master !== node) return
-    const registered = was.members.get(node)
+    const registered = was.nodes.get(node)
     if (registered?.key !== key || registered.revoked === true || is.orders.some((order) => order.node === node)) return
     this.#scene.breach(
       'ID8 a revoked master is ordered to be replaced',

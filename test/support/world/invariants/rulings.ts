@@ -151,7 +151,7 @@ export class Rulings {
   }
 
   /** RG6: no electable node of the sync set has reported for `recoverAfter`. */
-  #silence({ syncSet, policy, bars, members: nodes }: FoundedRegistry, granted: NodeId, now: number): void {
+  #silence({ syncSet, policy, bars, nodes }: FoundedRegistry, granted: NodeId, now: number): void {
     for (const node of syncSet) {
       const at = this.#reported.get(node)
       const barred = bars.includes(node) || nodes.get(node)?.revoked === true

@@ -36,7 +36,7 @@ import { Cuts } from './network/cuts.ts'
 import { DirectoryLink } from './network/directory-link.ts'
 import type { Notices } from './network/notices.ts'
 import { Revoker } from './network/revoker.ts'
-import { Witnesses } from './network/witnesses.ts'
+import { ShownStatements } from './network/shown-statements.ts'
 import { AlertPost } from './operators/alert-post.ts'
 import { EventWaiters } from './operators/event-waiters.ts'
 import { Insight } from './operators/insight.ts'
@@ -81,7 +81,7 @@ export class Authority {
   readonly #outbox: Outbox
   readonly #directory: DirectoryLink
   readonly #entrance: Entrance
-  readonly #witnesses: Witnesses
+  readonly #shown: ShownStatements
   /** Null for a cluster with arbiter nodes, whose master the control plane does not move (SP2). */
   readonly #cuts: Cuts | null
   readonly #admission: AdmissionParts
@@ -176,7 +176,7 @@ export class Authority {
       decider: this.#decider,
       settle: (taken) => this.#settle(taken),
     })
-    this.#witnesses = new Witnesses({
+    this.#shown = new ShownStatements({
       ...parts,
       refusals: this.#refusals,
       enrolment: this.#enrolment,
@@ -198,7 +198,7 @@ export class Authority {
     this.#revoker.enforce()
     void this.#revoker.recertify()
     void this.#revoker.poll()
-    void this.#witnesses.askDirectory().then(() => this.#settleDirectory())
+    void this.#shown.askDirectory().then(() => this.#settleDirectory())
   }
 
   #lastingAlerts(events: EventLog): LastingAlerts {
@@ -367,7 +367,7 @@ export class Authority {
   masters(version: number, table: Jws): void {
     if (!this.#directory.take(version, table)) return
     this.#parts.sockets.broadcast({ t: 'masters', table })
-    void this.#witnesses.hearDirectory()
+    void this.#shown.hearDirectory()
   }
 
   async #frame(socket: WebSocket, frame: string | ArrayBuffer): Promise<void> {
@@ -426,7 +426,7 @@ export class Authority {
       case 'masterError':
         return this.#decide(unsignedInput(node, { channel: id, request: message.request }, message))
       case 'shown':
-        return this.#witnesses.shown(socket, open, message)
+        return this.#shown.shown(socket, open, message)
       case 'notices':
         return this.#refusals.notices(open, await this.#revoker.learn(message.notices))
       // Does not wait for the directory: a slow one must not hold up the node's reports.
@@ -459,7 +459,7 @@ export class Authority {
   /** NW2: answers a poll with the directory's table, and sends the directory what it lacks. */
   async #sendMasters(id: string): Promise<void> {
     const { config, sockets } = this.#parts
-    await this.#witnesses.askDirectory()
+    await this.#shown.askDirectory()
     this.#settleDirectory()
     void this.#revoker.catchUp()
     sockets.send(id, { t: 'masters', table: await this.#directory.table(config.genesis.network, config.authority) })
@@ -468,7 +468,7 @@ export class Authority {
   /** The session stays open. The registry needs the new expiry, which elections are checked against. */
   #renewed(node: NodeId, certificate: Jws, expiresAt: UnixMs): void {
     const { registry } = this.#decider.state
-    const registered = registry.status === 'founded' ? registry.members.get(node) : undefined
+    const registered = registry.status === 'founded' ? registry.nodes.get(node) : undefined
     if (registered === undefined) return
     this.#decide({ kind: 'memberSeen', member: { ...registered, certificate, expiresAt }, nonce: '' })
   }
@@ -481,7 +481,7 @@ export class Authority {
     if (taken.sends.some(({ kind }) => kind === 'directory')) queueMicrotask(() => this.#revoker.enforce())
     if (taken.tickAfterMs !== null) this.#parts.backstop.wakeAt(this.#parts.clock.wallNow() + taken.tickAfterMs)
     if (taken.sends.length > 0) void this.#outbox.deliver(taken)
-    this.#witnesses.settled(taken.registry)
+    this.#shown.settled(taken.registry)
   }
 
   #settleDirectory(): void {

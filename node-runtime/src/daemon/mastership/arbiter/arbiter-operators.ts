@@ -68,7 +68,7 @@ export class ArbiterOperators implements OperatorService {
   status(): RegistryStatus {
     const { cluster, clock, state } = this.#ports
     const { hearing, config, decided } = state()
-    const nodes = decided === null ? [] : [...decided.value.registry.members.values()].sort(byName)
+    const nodes = decided === null ? [] : [...decided.value.registry.nodes.values()].sort(byName)
     const heard = nodes.map(({ node, site }) => {
       const report = hearing.reports.get(node)
       const session = node === config.self.node ? 'open' : (hearing.links.get(node)?.state ?? 'none')

@@ -43,7 +43,7 @@ export function hearTogether(
   const at = (ageMs: number) => (context.now - ageMs) as Instant
   let state = startAuthority(registry, at(listeningMs(told, nodes)))
   const events: RegistryEvent[] = []
-  for (const node of registry.members.keys()) {
+  for (const node of registry.nodes.keys()) {
     for (const { ageMs, input } of heardOf(node, told)) {
       const taken = registryStep(state, input, { ...context, now: at(ageMs) })
       // A report that would freeze the registry is ignored. Freezing (RG8) is for a registry that may be an old copy, but a majority has the newest

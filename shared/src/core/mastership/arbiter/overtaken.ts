@@ -36,7 +36,7 @@ export function isBehind(registry: Created, proven: ProvenGrant | null): proven 
 
 /** Takes over the proven grant. Null while its master is not registered; it will register when it is running (RG2). */
 export function goOnFrom(registry: Created, { grant, credential }: ProvenGrant, now: Instant): RegistryStep | null {
-  if (!registry.members.has(grant.node)) return null
+  if (!registry.nodes.has(grant.node)) return null
   const { generation, epoch } = grant
   const adopted = acceptIncomplete({ ...registry, generation, restore: { shown: new Map(), elsewhere: grant } })
   if (adopted.status !== 'founded') return null

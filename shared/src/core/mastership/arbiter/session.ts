@@ -53,7 +53,7 @@ export function attend(step: CurrentStep): void {
     else if (self.node === founder && remembered) onAsk(step, { kind: 'memberSeen', member: self, nonce: life })
     return
   }
-  const known = registry.members.get(self.node)
+  const known = registry.nodes.get(self.node)
   if (known === undefined || !sameRegistration(known, self))
     onAsk(step, { kind: 'memberSeen', member: self, nonce: life })
   else if (!step.state.hasRead || isBehind(registry, proven)) onAsk(step, null)
@@ -64,7 +64,7 @@ export function attend(step: CurrentStep): void {
 
 /** ID8: keeps the mark of a revoked key, so that the node cannot remove it by registering again. */
 function asRecorded(self: RegisteredNode, registry: Created | undefined): RegisteredNode {
-  const known = registry?.members.get(self.node)
+  const known = registry?.nodes.get(self.node)
   return known?.revoked === true && known.key === self.key ? { ...self, revoked: true } : self
 }
 

@@ -14,7 +14,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     registry
   const { quarantine, switchover, policyChange } = registry
   const { errors, failures } = memoryOf(registry)
-  const nodes = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(nodeView)
+  const nodes = [...registry.nodes.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(nodeView)
   return {
     network,
     cluster,

@@ -10,7 +10,7 @@ import type { NodeInput } from '../io.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { isQuorumWith, otherVotersBut } from '../voters.ts'
 import { clusterLedBy } from './masters.ts'
-import type { ActQuestions, Witnesses } from './types.ts'
+import type { ActAnswers, ActQuestions } from './types.ts'
 
 /** A master that has not answered after this long is asked again. */
 const ASK_AGAIN_MS = 500
@@ -31,12 +31,12 @@ export function askForActs<Known extends ActQuestions>(step: CurrentStep, known:
   return { ...known, asked }
 }
 
-export function noWitnesses(now: Instant): Witnesses {
+export function noWitnesses(now: Instant): ActAnswers {
   return { since: now, asked: new Map(), answered: new Set(), seen: [] }
 }
 
 /** Takes in the first answer of each cluster's master. The driver has verified the signatures of the acts. */
-export function hearActs(state: NodeState, known: Witnesses, input: Extract<NodeInput, { kind: 'acts' }>): Witnesses {
+export function hearActs(state: NodeState, known: ActAnswers, input: Extract<NodeInput, { kind: 'acts' }>): ActAnswers {
   const cluster = clusterLedBy(state, input.from)
   if (cluster === null || known.answered.has(cluster)) return known
   return { ...known, answered: new Set(known.answered).add(cluster), seen: [...known.seen, ...input.acts] }

@@ -2,7 +2,7 @@
 
 import type { ClusterId, Height, Instant, NodeId, Token } from '../../../base/ids.ts'
 import type { IncomingTransfer } from '../log/types.ts'
-import type { Witnesses } from '../peers/types.ts'
+import type { ActAnswers } from '../peers/types.ts'
 
 export interface Recovery {
   /** The highest height that each other cluster's master named when it acknowledged this token (RC1). */
@@ -17,7 +17,7 @@ export interface Recovery {
   readonly origin: LogOrigin
   readonly incoming: ReadonlyMap<NodeId, IncomingTransfer>
   /** Null until a log is held here: no later act can be held with the help of the node that it came from. */
-  readonly witnesses: Witnesses | null
+  readonly witnesses: ActAnswers | null
   /** When the end was last reported to the arbiter. */
   readonly saidAt: Instant | null
   /** RC3: since when nothing but the missing vote of this cluster seems to hold up the chain. */

@@ -3,7 +3,7 @@ import type { Height, Instant, NodeId, Token } from '../../../base/ids.ts'
 import type { RequiredSet } from '../../../formats/log/types.ts'
 import type { KeptView, SignedOffer } from '../../../formats/registry-memory.ts'
 import type { NodeInput } from '../io.ts'
-import type { Witnesses } from '../peers/types.ts'
+import type { ActAnswers } from '../peers/types.ts'
 
 /** What the phases of a returning master share. It holds the token of its cluster, and does not lead yet. */
 interface Returning {
@@ -21,9 +21,9 @@ export type Restart =
   /** It reads the logs of its required set. */
   | ({ readonly kind: 'reading' } & Returning)
   /** It compares its log with the acts that the other clusters have seen. */
-  | ({ readonly kind: 'checking'; readonly witnesses: Witnesses } & Returning)
+  | ({ readonly kind: 'checking'; readonly witnesses: ActAnswers } & Returning)
   /** They report no acts at the heights that they have decided, up to `height`. So it executes those first. */
-  | ({ readonly kind: 'executing'; readonly height: Height; readonly answered: Witnesses['answered'] } & Returning)
+  | ({ readonly kind: 'executing'; readonly height: Height; readonly answered: ActAnswers['answered'] } & Returning)
   /** The process has led, or has had the whole log of a leading master. It has everything that an old disk forgets. */
   | { readonly kind: 'current' }
 

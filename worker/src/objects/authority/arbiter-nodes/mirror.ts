@@ -140,8 +140,8 @@ export class Mirror implements Registrar {
   #see(registered: RegisteredNode): void {
     const { registry } = this.#state
     if (registry.status !== 'unfounded') return
-    const nodes = new Map(registry.members).set(registered.node, registered)
-    this.#state = { ...this.#state, registry: { ...registry, members: nodes } }
+    const nodes = new Map(registry.nodes).set(registered.node, registered)
+    this.#state = { ...this.#state, registry: { ...registry, nodes: nodes } }
   }
 
   #isNews(registry: FoundedRegistry): boolean {

@@ -215,6 +215,6 @@ async function attempt<T>(call: () => Promise<Result<T>>): Promise<T | null> {
 }
 
 /** Where the last granted node serves clients; undefined when this registry does not know the node. */
-function addressOf({ members: nodes, lastGrant }: FoundedRegistry): string | undefined {
+function addressOf({ nodes, lastGrant }: FoundedRegistry): string | undefined {
   return nodes.get(lastGrant.node)?.apiAddress
 }

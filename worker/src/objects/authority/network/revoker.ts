@@ -72,7 +72,7 @@ export class Revoker {
     // The usual case, kept cheap because it occurs at every start.
     if (notices.trust.ownerKeyEnds?.length === 0) return
     const nodesOf = (): ReadonlyMap<NodeId, RegisteredNode> =>
-      decider.state.registry.status === 'founded' ? decider.state.registry.members : new Map()
+      decider.state.registry.status === 'founded' ? decider.state.registry.nodes : new Map()
     for (const { node, certificate } of [...nodesOf().values()]) {
       const chain = await verifyChain(notices.trust, certificate)
       // The node may have shown another certificate in the meantime.
@@ -97,7 +97,7 @@ export class Revoker {
     const { registry, hearing } = decider.state
     if (registry.status === 'absent') return
     const former = whyFormer(notices.trust, registry.cluster)
-    for (const { node, revoked } of registry.members.values()) {
+    for (const { node, revoked } of registry.nodes.values()) {
       const session = hearing.sessions.get(node)
       if (session?.state !== 'open') continue
       const isMaster = registry.status === 'founded' && registry.master === node

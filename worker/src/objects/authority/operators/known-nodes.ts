@@ -21,7 +21,7 @@ export function knownNodes(cluster: ClusterId, state: RegistryState, now: Instan
     if (node === registry.master) return 'master'
     return registry.syncSet.includes(node) ? 'standby' : 'ordinary'
   }
-  const sorted = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
+  const sorted = [...registry.nodes.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
   return sorted.map((registered) => {
     const { key, peerAddress, apiAddress, expiresAt, revoked = false, node, certificate } = registered
     const said = { key, peerAddress, apiAddress, expiresAt, revoked, barred: registry.bars.includes(node) }
@@ -55,7 +55,7 @@ export interface Admitted {
 /** Whoever has the key of such a node can still start it, so its owner must be able to find and revoke it. */
 export function neverStarted({ cluster, trust, revocations, state, uses }: Admitted): readonly AdmittedNode[] {
   const { registry } = state
-  const started = (node: NodeId) => registry.status !== 'absent' && registry.members.has(node)
+  const started = (node: NodeId) => registry.status !== 'absent' && registry.nodes.has(node)
   const arbiters = clusterOf(trust, cluster)?.arbiter?.members ?? []
   const admitted = [
     ...arbiters.map(({ node, key }) => ({ node, key, joinToken: null, joinedAt: null })),

@@ -78,7 +78,7 @@ export class Sightings {
   see(registry: FoundedRegistry, node: NodeId): SeenNode {
     const { hearing } = this.#state()
     const session = hearing.sessions.get(node)
-    const registered = registry.members.get(node)
+    const registered = registry.nodes.get(node)
     // RG8: the registry ignores a report that contradicts it, and yet that node runs.
     const reportedAt = session?.state === 'open' ? this.#heights.get(node)?.at : undefined
     const itself = Math.max(heardInSessionAt(hearing, node) ?? -Infinity, reportedAt ?? -Infinity)

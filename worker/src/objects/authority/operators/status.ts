@@ -14,7 +14,7 @@ export function statusOf(
   now: Instant,
 ): ClusterStatus {
   const { registry } = known
-  const nodes = registry.status === 'absent' ? [] : [...registry.members.values()]
+  const nodes = registry.status === 'absent' ? [] : [...registry.nodes.values()]
   const restore = registry.status !== 'absent' &&
     whyFrozen(registry) !== null && { nextGeneration: nextGeneration({ ...known, registry }) }
   return { cluster, state, ...restore, heard: nodes.map((registered) => heardNode(known, registered, now)) }

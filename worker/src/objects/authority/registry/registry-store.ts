@@ -101,7 +101,7 @@ export function loadRegistry(sql: Sql): Registry {
     restore: registered.restore === null ? null : { ...registered.restore, shown: new Map(registered.restore.shown) },
     generation: row.generation as Generation,
     version: row.version as Version,
-    members: loadNodes(sql),
+    nodes: loadNodes(sql),
     acknowledged: loadAcknowledged(sql),
   }
   if (row.founded === null) return unfounded

@@ -15,7 +15,7 @@ import { verifyOffer } from '@baton/shared/trust/offer'
 import type { KeyOf } from '@baton/shared/trust/signed-requests'
 
 export function nodeKeys(registry: Registry): KeyOf {
-  return (node) => (registry.status === 'absent' ? undefined : registry.members.get(node)?.key)
+  return (node) => (registry.status === 'absent' ? undefined : registry.nodes.get(node)?.key)
 }
 
 export interface VerifiedShown {

@@ -80,7 +80,7 @@ function strangerAmongArbiterNodes(genesis: Trust, { cluster, node, key }: NodeC
 
 /** ID2: an old key or certificate cannot displace the recorded, newer one. */
 function replaced({ certificate }: CertificateChain, registry: Registry): boolean {
-  const registered = registry.status === 'absent' ? undefined : registry.members.get(certificate.node)
+  const registered = registry.status === 'absent' ? undefined : registry.nodes.get(certificate.node)
   const recorded = registered === undefined ? null : peekCertificate(registered.certificate)
   return recorded?.ok === true && replacedBy(recorded.value, certificate)
 }

@@ -63,11 +63,7 @@ export class Enrolment {
       if (this.#otherKeyOf(node, key, registry)) {
         return failure('NODE_EXISTS', `the cluster already has a node ${node} with another key`)
       }
-      if (
-        registry.status !== 'absent' &&
-        registry.members.size >= LIMITS.nodesPerCluster &&
-        !registry.members.has(node)
-      ) {
+      if (registry.status !== 'absent' && registry.nodes.size >= LIMITS.nodesPerCluster && !registry.nodes.has(node)) {
         return failure(
           'NODE_EXISTS',
           `the cluster already has ${LIMITS.nodesPerCluster} nodes, which is the maximum, and revoked ones count: have the owner certify this host under the name of an earlier node`,
@@ -105,7 +101,7 @@ export class Enrolment {
 
   /** A join token cannot replace a node: only the owner gives a node another key. */
   #otherKeyOf(node: NodeId, key: PublicKey, registry: Registry): boolean {
-    const registered = registry.status === 'absent' ? undefined : registry.members.get(node)
+    const registered = registry.status === 'absent' ? undefined : registry.nodes.get(node)
     if (registered !== undefined) return registered.key !== key
     return this.#sql.all('SELECT key FROM token_uses WHERE node = ? AND key <> ?', node, key).length > 0
   }

@@ -115,7 +115,7 @@ export class SignedRequests {
   #recordedCertificate(node: string): Jws | null {
     const registry = this.#parts.admission.registry()
     if (registry.status === 'absent') return null
-    return [...registry.members.values()].find((registered) => registered.node === node)?.certificate ?? null
+    return [...registry.nodes.values()].find((registered) => registered.node === node)?.certificate ?? null
   }
 
   #refused(event: IdentityEvent['event'], request: Jws, source: string, { code, why }: Failure): Failure {

@@ -36,7 +36,7 @@ export function newestOf(written: Acknowledged | undefined, heard: Acknowledged 
  * beyond the master's log. So a node that had lost part of its log before the grant still lacks it afterwards.
  */
 export function acknowledgedAfterGrant(
-  { acknowledged, members: nodes }: FoundedRegistry,
+  { acknowledged, nodes }: FoundedRegistry,
   { reports }: Hearing,
   token: Token,
   logOfMaster: LogIndex,

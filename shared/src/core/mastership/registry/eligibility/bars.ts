@@ -35,7 +35,7 @@ export function verified(state: Founded, input: Input<'verified'>): RegistryStep
 
 function verifiedRefusal(registry: FoundedRegistry, hearing: Hearing, input: Input<'verified'>): Refusal | null {
   const { node, token } = input
-  if (!registry.members.has(node)) return refusal('UNKNOWN_NODE', `${node} has never registered`)
+  if (!registry.nodes.has(node)) return refusal('UNKNOWN_NODE', `${node} has never registered`)
   if (!sameToken(token, tokenOf(registry))) {
     const order = compareTokens(token, tokenOf(registry))
     return refusal(order < 0 ? 'LOWER_TOKEN' : 'TOKEN_CONFLICT', `verified under another token than the recorded one`)

@@ -27,7 +27,7 @@ export function electionRefusal(
 /** Nodes of the sync set, without the master, that may become master and whose logs are not known to be incomplete. */
 export function electableStandbys(registry: FoundedRegistry, hearing: Hearing, wallClock: UnixMs): readonly NodeId[] {
   return registry.syncSet.filter((node) => {
-    const registered = registry.members.get(node)
+    const registered = registry.nodes.get(node)
     if (node === registry.master || registered === undefined) return false
     return electionRefusal(registry, registered, wallClock) === null && !logIsShort(hearing, node)
   })
@@ -45,7 +45,7 @@ export function hasRestarted(hearing: Hearing, node: NodeId): boolean {
 
 /** EL4, by what the registry knows of these nodes. */
 export function successorsIn(
-  { members, master, syncSet }: FoundedRegistry,
+  { nodes: members, master, syncSet }: FoundedRegistry,
   nodes: readonly NodeId[],
 ): readonly NodeId[] {
   const known = nodes.map((node) => ({ site: null, ...members.get(node), node, inSyncSet: syncSet.includes(node) }))

@@ -4,15 +4,15 @@ import type { Refusal } from '../messages.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
 
 /** A node that has said at `saidAt` that the master acted as master at `heardAt`. For the master itself, both are the same. */
-export interface Witness {
+export interface MasterSighting {
   readonly node: NodeId
   readonly saidAt: Instant
   readonly heardAt: Instant
 }
 
 /** All that the authority has heard since its start of the recorded master acting as master, under its token and not stalled. */
-export function witnesses({ master, lastGrant }: FoundedRegistry, hearing: Hearing): readonly Witness[] {
-  const found: Witness[] = []
+export function witnesses({ master, lastGrant }: FoundedRegistry, hearing: Hearing): readonly MasterSighting[] {
+  const found: MasterSighting[] = []
   const { masterActedAt } = hearing
   if (masterActedAt !== null) found.push({ node: master, saidAt: masterActedAt, heardAt: masterActedAt })
   for (const [node, { at, token, role, stalled, heardMasterMs }] of hearing.reports) {

@@ -22,7 +22,7 @@ export function heirs(registry: FoundedRegistry, hearing: Hearing, context: Regi
 export function rescuers(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly NodeId[] {
   const { wallClock } = context
   if (pauseAt(registry, wallClock) !== null) return []
-  const others = [...registry.members.values()].filter(({ node }) => node !== registry.master)
+  const others = [...registry.nodes.values()].filter(({ node }) => node !== registry.master)
   const able = others.filter((registered) => electionRefusal(registry, registered, wallClock) === null)
   return able.map(({ node }) => node).filter((node) => isThere(hearing, node, context))
 }

@@ -29,7 +29,7 @@ export function judgeOrder(
 ): OrderVerdict {
   if (registry.ordersSeen.includes(order.id)) return { kind: 'repeat' }
   const { node } = order
-  if (!registry.members.has(node)) {
+  if (!registry.nodes.has(node)) {
     return { kind: 'refuse', refusal: refusal('UNKNOWN_NODE', `${node} has never registered`) }
   }
   if (registry.orders.length >= LIMITS.activeOrders) {

@@ -105,7 +105,7 @@ function lifeRefusal(
 
 /** Electable nodes outside the sync set whose logs are complete. They may recover the cluster before a node with an incomplete log does. */
 function wholeOutside(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly NodeId[] {
-  return [...registry.members.values()].flatMap((registered) => {
+  return [...registry.nodes.values()].flatMap((registered) => {
     const { node } = registered
     const report = hearing.reports.get(node)
     if (registry.syncSet.includes(node) || report?.complete !== true) return []
@@ -115,7 +115,7 @@ function wholeOutside(registry: FoundedRegistry, hearing: Hearing, context: Regi
 }
 
 /** ID8: a master with a revoked key may continue. Once it has given up the mastership, it is never granted one again. */
-function gaveUpRevoked({ master, members: nodes }: FoundedRegistry, hearing: Hearing): boolean {
+function gaveUpRevoked({ master, nodes }: FoundedRegistry, hearing: Hearing): boolean {
   const report = hearing.reports.get(master)
   return nodes.get(master)?.revoked === true && report !== undefined && report.role !== 'master'
 }

@@ -81,10 +81,10 @@ export function restoreWaits(registry: Created): string | null {
  * RG13: the nodes that the registry or any node knows, and that have not answered. The sync set is not enough: the earlier registry may have granted any
  * of them. A revoked node counts as fenced.
  */
-export function unanswered({ members }: Created, { shown, only }: Restore): readonly NodeId[] {
+export function unanswered({ nodes }: Created, { shown, only }: Restore): readonly NodeId[] {
   const listed = [...shown.values()].flatMap(({ memory }) => memory?.nodes ?? [])
-  const known = only ?? [...new Set([...members.keys(), ...listed])]
-  return known.filter((node) => !shown.has(node) && members.get(node)?.revoked !== true).sort()
+  const known = only ?? [...new Set([...nodes.keys(), ...listed])]
+  return known.filter((node) => !shown.has(node) && nodes.get(node)?.revoked !== true).sort()
 }
 
 export function named(nodes: readonly NodeId[]): string {

@@ -31,7 +31,7 @@ export function judgeClaim(
   resignation: Resignation | null,
   context: RegistryContext,
 ): ClaimVerdict {
-  const registered = registry.members.get(claim.node)
+  const registered = registry.nodes.get(claim.node)
   if (claim.network !== registry.network || claim.cluster !== registry.cluster) {
     return refuse(refusal('STATEMENT_INVALID', `the claim is for ${claim.network}/${claim.cluster}`))
   }

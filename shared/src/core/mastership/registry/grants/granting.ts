@@ -98,7 +98,7 @@ function withLogsAfter(step: RegistryStep, { durableIndex }: Claim): RegistrySte
 
 /** EL7: the standby that the claimant wants to add. One that cannot be added is left out, because it is no reason to refuse a failover. */
 function comingAfter(registry: FoundedRegistry, named: NodeId | null, syncSet: readonly NodeId[]): NodeId | null {
-  const registered = named === null ? undefined : registry.members.get(named)
+  const registered = named === null ? undefined : registry.nodes.get(named)
   if (named === null || registered === undefined || registered.revoked === true || registry.bars.includes(named))
     return null
   return syncSet.includes(named) ? null : named

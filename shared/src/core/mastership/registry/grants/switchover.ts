@@ -41,7 +41,7 @@ export function askSwitchover(state: Founded, asked: Asked, by: Operator, contex
   if (at - wallClock > LIMITS.switchoverAheadMs) {
     return refuse(refusal('BAD_REQUEST', `a switchover can be planned at most ${LIMITS.switchoverAheadMs} ms ahead`))
   }
-  if (to !== null && !registry.members.has(to)) return refuse(refusal('UNKNOWN_NODE', `${to} has never registered`))
+  if (to !== null && !registry.nodes.has(to)) return refuse(refusal('UNKNOWN_NODE', `${to} has never registered`))
   const plan = { id, to, by: by.by, why: by.why, at, until: (at + LIMITS.switchoverMs) as UnixMs }
   if (at > wallClock) return take(registry, { ...plan, due: false }, at - wallClock)
   const heir = heirOf(registry, hearing, to, wallClock)
@@ -88,7 +88,7 @@ export function heirOf(
 
 /** Why this node cannot take over from the living master now; null when it can. */
 function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, wallClock: UnixMs): Refusal | null {
-  const registered = registry.members.get(node)
+  const registered = registry.nodes.get(node)
   if (registered === undefined) return refusal('UNKNOWN_NODE', `${node} has never registered`)
   if (!registry.syncSet.includes(node)) return outsiderRefusal(registry, hearing, node, wallClock)
   const wrong = electionRefusal(registry, registered, wallClock)

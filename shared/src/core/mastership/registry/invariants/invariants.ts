@@ -38,7 +38,7 @@ export function brokenRegistry(registry: Created): readonly string[] {
 
 function brokenState(registry: FoundedRegistry): readonly string[] {
   const broken: string[] = []
-  const { master, syncSet, members: nodes, lastGrant, coming, recovery } = registry
+  const { master, syncSet, nodes, lastGrant, coming, recovery } = registry
   if (!syncSet.includes(master)) broken.push('RG4: the master is not in the sync set')
   if (new Set(syncSet).size !== syncSet.length) broken.push('RG4: the sync set names a node twice')
   if (syncSet.some((node) => !nodes.has(node))) broken.push('RG4: the sync set names a node that is not registered')

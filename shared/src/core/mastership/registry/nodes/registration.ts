@@ -18,7 +18,7 @@ export function create(state: RegistryState, input: Input<'create'>): RegistrySt
     policy: input.policy,
     generation: 0 as Generation,
     version: 0 as Version,
-    members: new Map(),
+    nodes: new Map(),
     bars: [],
     quarantine: [],
     acknowledged: new Map(),
@@ -39,16 +39,16 @@ export function registerNode<Known extends Created>(
   state: RegistryState & { readonly registry: Known },
   registered: RegisteredNode,
 ): RegistryStep & { readonly state: RegistryState & { readonly registry: Known } } {
-  const known = state.registry.members.get(registered.node)
+  const known = state.registry.nodes.get(registered.node)
   if (known !== undefined && sameRegistration(known, registered)) return stepOf(state)
-  if (known === undefined && state.registry.members.size >= LIMITS.nodesPerCluster) {
+  if (known === undefined && state.registry.nodes.size >= LIMITS.nodesPerCluster) {
     const why = `the cluster already has ${LIMITS.nodesPerCluster} nodes, the most that are allowed`
     return stepOf(state, { rejected: { code: 'UNKNOWN_NODE', why } })
   }
   const registry: Known = {
     ...state.registry,
     version: (state.registry.version + 1) as Version,
-    members: new Map(state.registry.members).set(registered.node, registered),
+    nodes: new Map(state.registry.nodes).set(registered.node, registered),
   }
   const { write, send } = changed(registry)
   const { certificate: _, ...shown } = registered

@@ -15,13 +15,13 @@ export function revoke(
   input: Input,
   context: RegistryContext,
 ): RegistryStep {
-  const registered = state.registry.members.get(input.node)
+  const registered = state.registry.nodes.get(input.node)
   if (registered === undefined || registered.key !== input.key || registered.revoked === true) return stepOf(state)
   const revoked: RegisteredNode = { ...registered, revoked: true }
   const registry: Created = {
     ...state.registry,
     version: (state.registry.version + 1) as Version,
-    members: new Map(state.registry.members).set(input.node, revoked),
+    nodes: new Map(state.registry.nodes).set(input.node, revoked),
   }
   const next = { ...state, registry }
   const { id, node, why } = input

@@ -10,7 +10,7 @@ type State = RegistryState & { readonly registry: Created }
 
 /** Keeps only the newest session of a node, because the platform may never report that an older one has closed. */
 export function openSession(state: State, input: Input<'sessionOpened'>, context: RegistryContext): RegistryStep {
-  if (!state.registry.members.has(input.node)) {
+  if (!state.registry.nodes.has(input.node)) {
     return stepOf(state, { rejected: { code: 'UNKNOWN_NODE', why: `${input.node} has never registered` } })
   }
   const older = state.hearing.sessions.get(input.node)

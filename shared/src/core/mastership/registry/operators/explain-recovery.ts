@@ -35,7 +35,7 @@ export function recoveryLine(
 
 /** Empty while the master has a complete log, or a connected standby can take over. */
 export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, context: ExplainContext): readonly string[] {
-  const { cluster, master, members: nodes, policy } = registry
+  const { cluster, master, nodes, policy } = registry
   // A master that reads the logs of other nodes may yet get back what its disk lacks.
   if (!logIsShort(hearing, master) || reportedWait(registry, hearing, master, context.now) !== null) return []
   const here = (node: string) => [...hearing.sessions].some(([open, { state }]) => open === node && state === 'open')
@@ -62,7 +62,7 @@ export function waitLines(registry: FoundedRegistry, hearing: Hearing, context: 
   const { now } = context
   const recorded = recoversUnseen(registry, context) ? null : recordedRecovery(registry)
   const ofMaster = reportedWait(registry, hearing, master, now) ?? recorded
-  const others = [...registry.members.keys()].filter((node) => {
+  const others = [...registry.nodes.keys()].filter((node) => {
     return node !== master && (syncSet.includes(node) || ofMaster?.on.includes(node))
   })
   const waits = others.map((node) => [node, reportedWait(registry, hearing, node, now)] as const)

@@ -119,12 +119,12 @@ function beyondCut(registry: FoundedRegistry, hearing: Hearing, { now }: Registr
   }
   const [master] = linkable(registry.master)
   if (master === undefined) return []
-  return [...registry.members.keys()].flatMap(linkable).flatMap((one) => (areLinked(master, one) ? [] : [one.node]))
+  return [...registry.nodes.keys()].flatMap(linkable).flatMap((one) => (areLinked(master, one) ? [] : [one.node]))
 }
 
 function cutLines(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
-  const { master, members } = registry
-  const named = (node: NodeId) => `${node} at site ${members.get(node)?.site}`
+  const { master, nodes } = registry
+  const named = (node: NodeId) => `${node} at site ${nodes.get(node)?.site}`
   const lines = beyondCut(registry, hearing, context).map(
     (node) =>
       `${named(node)} runs, but is beyond a cut: it has no link with ${named(master)}. Fix the connection between them.`,
@@ -138,9 +138,9 @@ function cutLines(registry: FoundedRegistry, hearing: Hearing, context: Registry
 
 /** PO6. Nothing while the cluster has the policy of genesis. */
 function policyLines(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly string[] {
-  const { policy, policyChange, members } = registry
+  const { policy, policyChange, nodes } = registry
   if (policyChange === undefined) return []
-  const behind = [...members.keys()].sort().flatMap((node) => {
+  const behind = [...nodes.keys()].sort().flatMap((node) => {
     const report = freshReport(registry, hearing, node, now)
     const isBehind = report !== null && report.policy < policyChange.sequence
     return isBehind ? [`${describeLag(node, report.policy)}.`] : []
@@ -180,9 +180,9 @@ function candidatesOf(
   { now, wallClock }: RegistryContext,
   ofEngine: EngineObstacle,
 ): readonly CandidateView[] {
-  const others = [...registry.members.keys()].filter((node) => node !== registry.master)
+  const others = [...registry.nodes.keys()].filter((node) => node !== registry.master)
   return successorsIn(registry, others).map((node): CandidateView => {
-    const registered = registry.members.get(node)!
+    const registered = registry.nodes.get(node)!
     const missing: string[] = []
     const inSyncSet = registry.syncSet.includes(node)
     if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack entries')

@@ -99,7 +99,7 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     return change(registry, 'fencing-confirmed', { fenced: { by, why, at } })
   },
   'allow-data-loss': ({ registry }, { node }, { by, why }, { wallClock: at }) => {
-    if (!registry.members.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
+    if (!registry.nodes.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
     return change(registry, 'data-loss-allowed', { dataLoss: { node, by, why, at } })
   },
   'end-recovery': ({ registry }) => {

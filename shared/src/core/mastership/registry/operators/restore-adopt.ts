@@ -24,19 +24,19 @@ export function acceptIncomplete(registry: Created): Created {
   const { token } = recoveryOf(registry, best)?.lastClean ?? { token: tokenIn(best.grant) }
   const recovery: Recovery = { lastClean: { token, syncSet: [] } }
   // The registry has no certificate of a node that never registered. So the recorded master stays, and the cluster is marked as recovering.
-  if (!registry.members.has(best.grant.node) && registry.status === 'founded') {
+  if (!registry.nodes.has(best.grant.node) && registry.status === 'founded') {
     return { ...registry, version, restore: null, recovery, orders: ordersAfter(registry, registry.master) }
   }
   // The sync set can name only registered nodes.
-  const syncSet = best.syncSet.filter((node) => registry.members.has(node))
+  const syncSet = best.syncSet.filter((node) => registry.nodes.has(node))
   return { ...adopt(registry, { ...best, syncSet }), recovery }
 }
 
 /** An empty registry can record only a master whose certificate it has. An earlier one does too, because the next grant is recovering. */
 function withRegisteredMasters(registry: Created): Created {
-  const { restore, members } = registry
+  const { restore, nodes } = registry
   if (restore === null) return registry
-  const usable = (grant: Grant | null) => (grant !== null && members.has(grant.node) ? grant : null)
+  const usable = (grant: Grant | null) => (grant !== null && nodes.has(grant.node) ? grant : null)
   const shown = new Map([...restore.shown].map(([node, one]) => [node, { ...one, grant: usable(one.grant) }]))
   return { ...registry, restore: { shown, elsewhere: usable(restore.elsewhere) } }
 }
@@ -183,7 +183,7 @@ function markFromRestore(view: KeptView | null | undefined, { generation, epoch 
 
 function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {
   if (registry.status === 'founded' && registry.lastGrant === grant) return registry.lastGrant
-  const registered = registry.members.get(grant.node)
+  const registered = registry.nodes.get(grant.node)
   assert(registered !== undefined, `RG8: ${grant.node} has shown its grant, but is not registered`)
   const { generation, epoch, version, node, syncSet, recovering, coming, nonce, issuedAt } = grant
   const { certificate } = registered

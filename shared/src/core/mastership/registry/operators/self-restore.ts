@@ -33,7 +33,7 @@ export function hearShown(state: State, input: Input<'shown'>, { now }: Registry
   const noted =
     registry.frozen === null ? step : { ...step, state: { registry, hearing: { ...hearing, shown: heard } } }
   return vouched
-    .filter((one) => !registry.members.has(one.node))
+    .filter((one) => !registry.nodes.has(one.node))
     .reduce((before, one) => followedBy(before, registerNode(before.state as State, one)), noted)
 }
 

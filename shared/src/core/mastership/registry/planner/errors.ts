@@ -49,7 +49,7 @@ export function noteTally(state: Founded, input: Input<'tally'>, { wallClock }: 
   const { node, token, counts, score, threshold, forMs } = input
   const { epoch } = token
   // The switch that the tally has caused may come first.
-  const isGranted = token.generation === registry.generation && epoch <= registry.epoch && registry.members.has(node)
+  const isGranted = token.generation === registry.generation && epoch <= registry.epoch && registry.nodes.has(node)
   const known = inForce(memoryOf(registry).errors, wallClock).find((one) => one.node === node && one.from === 'members')
   const isNews =
     known === undefined ||

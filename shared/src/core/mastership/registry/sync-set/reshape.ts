@@ -31,7 +31,7 @@ export function judgeReshape(registry: FoundedRegistry, reshape: Reshape): Resha
     return refuse('STATEMENT_INVALID', 'the sync set must contain the master')
   }
   for (const node of reshape.syncSet) {
-    if (!registry.members.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
+    if (!registry.nodes.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
     if (isKeptOut(registry, node, registry.policy.durability === 'required') && !registry.syncSet.includes(node)) {
       return refuse('NOT_ELECTABLE', `${node} is barred`)
     }

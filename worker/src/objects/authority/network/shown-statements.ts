@@ -14,7 +14,7 @@ import type { Refusals } from '../sessions/refusals.ts'
 import type { Attachment } from '../sessions/sockets.ts'
 import type { DirectoryLink } from './directory-link.ts'
 
-export interface WitnessParts extends Pick<EntranceParts, 'cluster' | 'sockets' | 'enrolment'> {
+export interface ShownParts extends Pick<EntranceParts, 'cluster' | 'sockets' | 'enrolment'> {
   /** Nodes were registered, and some may be revoked. */
   readonly onRecalled: () => void
   readonly refusals: Refusals
@@ -26,12 +26,12 @@ export interface WitnessParts extends Pick<EntranceParts, 'cluster' | 'sockets' 
 
 type Open = Extract<Attachment, { phase: 'open' }>
 
-export class Witnesses {
-  readonly #parts: WitnessParts
+export class ShownStatements {
+  readonly #parts: ShownParts
   /** The question to the directory in this restore. */
   #asked: Promise<void> | null = null
 
-  constructor(parts: WitnessParts) {
+  constructor(parts: ShownParts) {
     this.#parts = parts
   }
 
