@@ -46,7 +46,16 @@ function tokenOf({ mastership }: KnownGrant): Token {
   return { generation: mastership.generation, epoch: mastership.epoch }
 }
 
-/** EL5: the write is durable before anything that this step or a later one sends. */
+/**
+ * EL5: the write is durable before anything that this step or a later one sends.
+ *
+ * A grant is followed whichever node it names, also one whose key this node knows to be revoked (ID8). A node may hear of a revocation
+ * before the arbiter does, so an honest grant can cross it, and each way of refusing that grant would do harm. If some nodes stayed at the
+ * old token, no master could complete anything, because the registry has moved on. If they refused the entries of the new master, no
+ * standby would become electable, and the revoked node would stay master because it was refused. If they refused its votes, they could
+ * never join two clusters that have locked a block with such a vote (NW3). The order that follows every revocation ends this mastership
+ * instead (RG9).
+ */
 function adopt(step: CurrentStep, own: OwnToken, grant: KnownGrant): void {
   step.write.push({ kind: 'ownToken', own })
   step.events.push({ kind: 'tokenSeen', own })
@@ -63,8 +72,13 @@ function adopt(step: CurrentStep, own: OwnToken, grant: KnownGrant): void {
 }
 
 /**
- * EL5: true if the grant repeats, for the first time, the nonce of this process's claim or a challenge that this process answered as founder.
- * Any other copy only informs.
+ * EL5: true if the grant repeats, for the first time, the nonce of this process's claim or a challenge that this process answered as
+ * founder.
+ *
+ * That a grant names this node is not enough. Grants are public, and peers pass them on, so one may have been made for an earlier process
+ * of this node, which has led and voted under it. If the disk is an old copy, it shows nothing of that, and this process would vote a
+ * second time under the same token. A nonce that only this process has drawn proves that no other process can have used the grant. Any
+ * other copy only informs, and the node claims the next epoch.
  */
 function isOurs({ state }: CurrentStep, grant: KnownGrant): boolean {
   const { asked, challenges, earlierChallenges, config, role } = state

@@ -54,7 +54,14 @@ export function startResigning(step: CurrentStep, to: NodeId, leaving: boolean, 
   step.send.push({ kind: 'sealGuard', token })
 }
 
-/** The guard releases nothing more under the token. Only now may the resignation be signed. */
+/**
+ * The guard releases nothing more under the token. Only now may the resignation be signed.
+ *
+ * With a resignation, the arbiter grants the next epoch without asking whether this master is alive (RG3), and the statement cannot be
+ * taken back: the successor may present it at any time while the token is the recorded one. If this master still wrote entries, it would be
+ * deposed in the middle of its work, with clients that wait for it. So it never acts under this token again, even if nobody takes over. It
+ * then claims the next epoch itself, which also makes the statement worthless.
+ */
 export function onSealed(step: CurrentStep, { token }: Input<'sealed'>): void {
   const { role, config, log } = step.state
   if (role.kind !== 'resigning' || role.phase !== 'sealing' || !sameToken(role.token, token)) return

@@ -78,6 +78,11 @@ function goOnAdding(
     return nothing(withoutAddition(role))
   }
   if (follower.acked.index < from) return nothing(role)
+  // From the moment that the request leaves, the registry may record the node and grant it the next epoch, while the answer is lost or this
+  // process has crashed. So the node must have every held entry before that, and must be required for all later ones. The first holds
+  // because it has acknowledged everything up to `from`, and has been required since. The second holds because it is written to disk as
+  // pending before the request leaves. No timeout may end that state, because the request can still be on its way. Only a higher version of
+  // the registry does, since the request names the old one and can no longer succeed.
   const required: RequiredSet = { ...role.required, pending: [node] }
   const asked = ask(state, { ...role, required }, [...required.syncSet, node], now)
   return { ...asked, write: [{ kind: 'required', required }, ...asked.write] }

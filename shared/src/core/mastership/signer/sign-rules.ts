@@ -88,8 +88,13 @@ export function isSameRound(a: SignPlace, b: SignPlace): boolean {
 }
 
 /**
- * Whether a request conflicts with the lock of an earlier master. A proposal never does, and a nil precommit only lets
- * the round end. A nil prevote does conflict, because nil prevotes can unlock other validators (SG2).
+ * SG2: whether a request conflicts with the lock of an earlier master.
+ *
+ * The engine of the new master does not know that the validator has precommitted this block, so it does not keep the lock that consensus
+ * relies on. The signer keeps it in its place, and refuses a vote for any other block at this height. A proposal never conflicts, and a nil
+ * precommit only lets the round end. A nil prevote looks as harmless, but is not: in CometBFT 0.38, more than two thirds of nil prevotes
+ * unlock honest validators, which could then decide a second block. Repeating a prevote of the same round that was logged before the
+ * precommit is safe, because more than two thirds have prevoted the block there, so nil cannot get as many.
  */
 function conflictsWithLock({ block }: SignLock, step: SignStep, wanted: Hash | null): boolean {
   if (step === 'proposal' || wanted === block) return false

@@ -52,8 +52,13 @@ export function bestOf(registry: Created): Best | null {
 }
 
 /**
- * RG13: the nodes that may have been master unseen on a disk that is lost, while no other member could tell. The sync set is not enough: its master may
- * not have heard of an addition. A recovery beside an emptied node needs the witnesses of a node whose log counts.
+ * RG13: the nodes that may have been master unseen on a disk that is lost, while no other member could tell. They stop a restore.
+ *
+ * In a network of one member, two histories leave the same disks: the standby has lost its disk; or it took over while the master was away,
+ * acknowledged blocks alone, and then lost its disk. Going on from the master's log is right in the first, and gives up those blocks in the
+ * second. Only other members can tell the two apart, because they would have seen the later token. So a recovery beside an emptied node
+ * needs the witnesses of a node whose log counts. It is not enough to look at the sync set: the registry may have recorded an addition of
+ * which its master never heard.
  */
 export function unwitnessed(restore: Restore, { syncSet, emptied }: Best): readonly NodeId[] {
   const intact = syncSet.filter((node) => !emptied.includes(node))
