@@ -8,6 +8,7 @@ import { wholeAnswer } from '../platform/http/whole-answer.ts'
 import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
 import { type ClientTls, CONNECT_MS, type Connections, type NodeTrust } from './connections.ts'
+import { refuseOutdated } from './outdated-node.ts'
 import { ReadyConnections } from './ready-connections.ts'
 import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
@@ -60,7 +61,7 @@ export interface SaidOfItself {
 }
 
 const NO_CONNECTION = new Set<unknown>(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT'])
-/** A node of any version answers it from its main thread, and without a token. */
+/** A node answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
 const SILENT_STREAM =
   'check that the node runs. If it answers other requests, a proxy collects the stream: set `proxy_buffering off` in each nginx'
@@ -245,6 +246,7 @@ export class Endpoint {
       throw this.#unreachable('it answered something that is not JSON, or has too many values')
     if (request.field !== undefined && !Object.hasOwn(answer ?? {}, request.field))
       throw this.#unreachable(`it answered without "${request.field}"${NO_NODE}`)
+    if (request.path === '/v1/status') refuseOutdated(this.url, answer)
     return answer
   }
 

@@ -16,7 +16,7 @@ export interface DiagnosisSummary {
   readonly well?: boolean
   /** The root cause first. */
   readonly problems?: readonly ProblemSummary[]
-  /** The steps of all root causes, each once. Versions before 0.6.0 lack this and `severity`. */
+  /** The steps of all root causes, each once. */
   readonly toDo?: readonly Step[]
 }
 

@@ -60,7 +60,7 @@ export interface EngineReport {
   readonly kind?: 'cometbft' | 'exec' | 'missing' | undefined
   /** Why the engine does not take part, or could not; null when it can. */
   readonly problem: string | null
-  /** What kind of problem that is, if its remedy differs from the usual one. Absent before 0.6.0. The list is open. */
+  /** What kind of problem that is, if its remedy differs from the usual one. The list is open. */
   readonly cause?: EngineCause | undefined
   /** Null when the engine does not tell, or does not answer now. */
   readonly chain: ChainReport | null

@@ -13,5 +13,5 @@ export type SpeedPart = (typeof SPEED_PARTS)[number]
 /** Whole numbers, and less is better. Null: not measured. */
 export type Speed = { readonly [Part in SpeedPart]: number | null }
 
-/** Of a node whose program is too old to say. It may still take over from a master whose HSM is slow. */
+/** Of a node that has said nothing yet. It may still take over from a master whose HSM is slow. */
 export const UNTOLD_SPEED: Speed = { disk: null, processor: null, members: null, master: null, engine: 0 }

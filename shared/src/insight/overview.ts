@@ -53,7 +53,7 @@ export interface NodeFacts {
   readonly site: SiteId | null
   /** `follower`: a standby or an ordinary node. Only its own cluster and its arbiter know which. */
   readonly role: 'master' | 'standby' | 'ordinary' | 'follower'
-  /** EL4. Only a registry has it, from 0.6.0 on. */
+  /** EL4. Only a registry has it. */
   readonly priority?: number
   readonly takeover?: Takeover | undefined
   /** Whether it is heard now. */

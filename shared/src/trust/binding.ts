@@ -22,7 +22,7 @@ function membersOf(known: KnownGenesis): MemberList {
   return members
 }
 
-/** What a node or the authority names in a statement. Null where released programs may take part: arbiter nodes must all sign the same bytes. */
+/** What a node or the authority names in a statement. Null under earlier ledger rules: arbiter nodes must all sign the same bytes as before. */
 export function boundTo(known: KnownGenesis): Hash | null {
   return membersOf(known).boundTo
 }

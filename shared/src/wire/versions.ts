@@ -20,10 +20,13 @@ export function agreedVersion(a: ProtocolRange, b: ProtocolRange): number | null
   return version >= Math.max(a.min, b.min) ? version : null
 }
 
+export const WAY_TO_UPGRADE =
+  'Nodes upgrade one by one only from one release to the next; to skip a release, stop all nodes first'
+
 /** Why two sides have no common version, and how to upgrade the older one. */
 export function disagreement(link: string, a: Speaker, b: Speaker): string {
   const behind = a.max < b.max ? a : b
-  return `${speaks(a, ` ${link}`)}, ${speaks(b)}: upgrade ${behind.who}. Nodes upgrade one by one only from one release to the next; to skip a release, stop all nodes first`
+  return `${speaks(a, ` ${link}`)}, ${speaks(b)}: upgrade ${behind.who}. ${WAY_TO_UPGRADE}`
 }
 
 function speaks({ who, min, max }: Speaker, link = ''): string {

@@ -2,7 +2,6 @@
 
 import { type Copy, describeCopy, reachable } from '@baton/shared/core/chain/retention/inventory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import type { NodeStatus } from '../../api/node-service.ts'
 import { apiCredentials } from '../../client/api-credentials.ts'
 import { ApiToken } from '../../client/api-token.ts'
 import type { AuthorityClient } from '../../client/authority-client.ts'
@@ -78,7 +77,7 @@ export async function inventoryOf(client: AuthorityClient, own: string): Promise
     ...[...tips.values()].map(
       ({ node, height }) => ({ node, kind: 'database', heights: { from: 1, to: height } }) as const,
     ),
-    ...nodes.flatMap(({ node, answer }) => laterCopiesIn(answer?.status).map((copy) => ({ ...copy, node }))),
+    ...nodes.flatMap(({ node, answer }) => (answer?.status?.laterCopies ?? []).map((copy) => ({ ...copy, node }))),
     ...unasked.map(({ node }) => ({ node, kind: 'archive', heights: null, why }) as const),
   ]
   return {
@@ -86,14 +85,6 @@ export async function inventoryOf(client: AuthorityClient, own: string): Promise
     copies,
     silent: nodes.flatMap(({ node, answer }) => (answer === null ? node : [])),
   }
-}
-
-/** A node before 0.6.0 names only the archives of its restore. */
-function laterCopiesIn(status: Pick<NodeStatus, 'laterCopies' | 'history'> | undefined): readonly Copy[] {
-  const earlier = (status?.history?.restoredFrom ?? []).flatMap(({ folder: path, to, why }): Copy[] =>
-    why === null ? [] : [{ kind: 'archive', path, heights: to === 0 ? null : { from: 1, to }, why }],
-  )
-  return status?.laterCopies ?? earlier
 }
 
 export function copyLine(copy: Inventory['copies'][number]): string {

@@ -19,7 +19,7 @@ import {
 
 /** For what can never be undone. */
 const DRY_RUN = ['--dry-run', 'show what would end, and change nothing'] as const
-const YES = ['--yes', 'do not ask for confirmation (asked only on a terminal)'] as const
+const YES = ['--yes', 'do not ask for confirmation; needed without a terminal'] as const
 
 const LEDGER_URL_HELP =
   'API address of a node, for the change on the ledger (default: $BATON_URL, the context, or the masters)'
@@ -333,7 +333,6 @@ function addPolicy(program: Command) {
       .option('--url <address>', 'API address of a node of the cluster, in place of the control plane', collect)
       .option('--json', 'print JSON')
   const dryRun = ['--dry-run', 'show what would change, and change nothing'] as const
-  const yes = ['--yes', 'free places although some nodes do not answer'] as const
   const show = asking(policy.command('show', { isDefault: true }))
     .description('show the policies in force, and the nodes that lack them')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
@@ -360,7 +359,6 @@ function addPolicy(program: Command) {
     .option('--switches-per-hour <n>', 'unforced switches away from a living master', wholeNumber)
     .addOption(new Option('--bars-end <kind>', 'what ends the bar on a node').choices(['verified', 'operator']))
     .option('--free-places', 'let replaced policies and revocations of expired tokens give up their places')
-    .option(...yes)
     .option('--out <file>', 'file for the signed policy; without an address, it is sent later with `baton policy send`')
     .option(...dryRun)
   change.action(lazy(async () => (await import('./policy-change.ts')).policyChange))
@@ -382,7 +380,6 @@ function addPolicy(program: Command) {
     .description('check and send a policy that was signed on an offline machine')
     .argument('<file>', 'file written by `baton policy change --out`')
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
-    .option(...yes)
     .option(...dryRun)
   send.action(lazy(async () => (await import('./policy-send.ts')).policySend))
   return { show, change, propose, send }

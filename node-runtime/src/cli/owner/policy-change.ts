@@ -74,7 +74,7 @@ async function change(
   if (source !== null) return deliver(genesis, source, { statement, change: next }, options)
   if (json === true) return printJson({ cluster, sequence: next.sequence, policy, file: resolve(out!) })
   print(
-    `${resolve(out!)} written. Next: baton policy send ${shellWord(out!)} ${genesisOption(options)} --authority-url URL`,
+    `${resolve(out!)} written. Next, with an operator's context in BATON_CONTEXT: baton policy send ${shellWord(out!)} ${genesisOption(options)} --authority-url URL`,
   )
 }
 

@@ -230,7 +230,7 @@ function explainBar({ cause, why, order, evicted, verified }: QuarantineView): s
   return `${what} by order ${order} (${cause}: ${why}); ${end}`
 }
 
-/** An older authority sends no reasons, and a restored one has none. */
+/** A restored registry may have no reason for a bar. */
 function unnamed(node: NodeId): QuarantineView {
   const why = 'the registry does not say why'
   return { node, order: 'unknown', cause: 'operator', why, at: 0 as never, evicted: false, verified: null }

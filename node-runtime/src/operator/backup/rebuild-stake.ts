@@ -136,7 +136,7 @@ async function askPeers(config: NodeConfig) {
     const told = running
       .slice(0, 8)
       .map(({ node, heights }) => `${node} has the blocks ${heights.from} to ${heights.to}`)
-    if (silent.size > 0) told.push(`stopped, out of reach or older than 0.6.0: ${[...silent].join(', ')}`)
+    if (silent.size > 0) told.push(`stopped or out of reach: ${[...silent].join(', ')}`)
     return { running, told, hasPeerInCluster }
   } catch (error) {
     return { running: [], told: [`no peer can be asked: ${messageOf(error)}`], hasPeerInCluster }

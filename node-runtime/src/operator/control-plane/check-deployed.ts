@@ -84,7 +84,6 @@ function locationFindings({ location }: Health): readonly Finding[] {
   return [{ what: 'location', ok: location !== null, detail: location ?? unset }]
 }
 
-/** Null: the object is older than this field. Absent: so is the Worker. */
 const running = z.object({ version: z.string(), authorityKey: z.string() }).nullish()
 const listed = z
   .array(z.object({ cluster: id.clusterId }))

@@ -6,7 +6,7 @@ import type { Change, ExecutedChange, Motion, NetworkPolicy, Sequel } from './ch
 
 /** A change is in force this many heights after its block. The block in between announces it (MB4). */
 export const CHANGE_DELAY = 2
-/** ID10. Released programs refuse a genesis with this version, so none of them has to verify what is bound. */
+/** ID10. A network that began with earlier rules has statements that name no genesis. */
 export const BOUND_SINCE_RULES = 4
 const OWNER_KEY_WAIT_MS = 7 * 86_400_000
 

@@ -111,7 +111,7 @@ export class StrandedVotes {
     this.#ports.onSignedLate(requestIn(this.#asked.bytes))
   }
 
-  /** For a master that has restarted, or is older than 0.6.0: the short votes for a height that this node's daemon has not decided in time. */
+  /** For a master that has restarted: the short votes for a height that this node's daemon has not decided in time. */
   shown(decided: number): Shown | undefined {
     const height = this.#overdue(decided)?.height ?? 0
     if (height <= decided) return undefined

@@ -32,7 +32,7 @@ export interface Explanation extends ErrorLists {
   /** Whether a standby could take over if the master died now. */
   readonly couldFailOver: boolean
   readonly to: NodeId | null
-  /** EL4: the standbys that have no link with `to`, and take over in its place if they claim first. Missing if there are none, and before 0.6.0. */
+  /** EL4: the standbys that have no link with `to`, and take over in its place if they claim first. Missing if there are none. */
   readonly rivals?: readonly NodeId[]
   /** Sentences for an operator, the most urgent first. */
   readonly lines: readonly string[]
