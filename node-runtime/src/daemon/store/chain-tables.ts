@@ -4,6 +4,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { splitIds } from '@baton/shared/core/chain/execution/executed-ids'
 import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
+import { damagedState } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import { absenceCheck } from './absent-id.ts'
@@ -97,9 +98,9 @@ function transactionTable(database: DatabaseSync) {
     INSERT INTO transactions (id, height, position, receipt) VALUES (unhex(?), ?, ?, ?)
     ON CONFLICT (id) DO UPDATE SET height = excluded.height, position = excluded.position, receipt = excluded.receipt
   `)
-  const select = lookup<[Height, number, Uint8Array]>(
+  const select = lookup<[Height, number, Uint8Array, string]>(
     database,
-    'SELECT height, position, receipt FROM transactions WHERE id = unhex(?)',
+    'SELECT height, position, receipt, lower(hex(id)) FROM transactions WHERE id = unhex(?)',
   )
   const checkAbsent = absenceCheck(database)
   const remove = database.prepare('DELETE FROM transactions WHERE id = unhex(?) AND height = ?')
@@ -118,7 +119,9 @@ function transactionTable(database: DatabaseSync) {
     },
     get(id: Hash): ReturnType<ChainReader['transaction']> {
       const row = select(id)
-      if (row !== undefined) return { height: row[0], index: row[1], receipt: row[2] }
+      if (row?.[3] === id) return { height: row[0], index: row[1], receipt: row[2] }
+      // SQLite takes the entry at which its search ends for equal, unless it is greater. Only damage makes it smaller.
+      if (row !== undefined) throw damagedState('the id of a transaction')
       checkAbsent(id)
       return null
     },

@@ -168,10 +168,7 @@ export function* executingBlock(
   return { chain: next, writes, receipts: executions.receipts, result, trace }
 }
 
-/**
- * HI3: checks the entries that a block has read and not changed; `changeLeaves` checks the others. It does not check that an entry which the block has
- * found absent, and leaves so, is really absent.
- */
+/** HI3: checks the entries that a block has read and not changed, also those that it has found absent. `changeLeaves` checks the others. */
 function* checkReads(
   hash: HashFunction,
   { tree }: ChainState,
@@ -180,7 +177,7 @@ function* checkReads(
   rows: RowReader,
 ): LongWork<void> {
   for (const [key, value] of reads) {
-    if (value === null || changes.has(key)) continue
+    if (changes.has(key)) continue
     checkInTree(hash, tree, rows, key, value)
     yield
   }
