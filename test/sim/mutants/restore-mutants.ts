@@ -287,8 +287,8 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ]),
   defect('reads-unchecked', 'a block checks only the entries that it changes', sceneSpec('damagedStandby'), [
     'chain/execution/execute-block.ts',
-    'value === null || changes.has(key)',
-    'true',
+    'if (changes.has(key)) continue',
+    'continue',
   ]),
   defect(
     'changes-unchecked',
