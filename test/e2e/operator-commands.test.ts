@@ -74,18 +74,18 @@ test('[ID3, ID8, CLI9, CLI11] a join token comes from standard input or a file; 
   )
   expect(await list()).not.toContain('revoked')
 
-  // As scripts of earlier versions call it: without --yes, and without a terminal.
-  await succeeds(revoke('c1-n2'))
+  expect((await runBaton(revoke('c1-n2'))).stderr).toContain('needs a confirmation, and there is no terminal')
+  await succeeds(revoke('c1-n2', '--yes'))
   await expect.poll(list, { timeout: 10_000 }).toMatch(/c1-n2 .*revoked[\s\S]*c1-n3 .*never started/)
 })
 
 test('[CLI9] `node send --dry-run` says what the signed lines end, and sends nothing', async () => {
   const file = join(folder, 'operator.jws')
-  await succeeds(['operator', 'revoke', 'token-1', ...signed(), '--reason', 'a test', '--out', file])
+  await succeeds(['operator', 'revoke', 'token-1', ...signed(), '--reason', 'a test', '--out', file, '--yes'])
   const send = ['node', 'send', file, ...genesis(), ...online()]
   const dry = await succeeds([...send, '--dry-run'])
   expect(dry).toContain('dry run: the operator token token-1 of c1 can never be used again')
-  expect(await succeeds(send)).toContain('revocation of the owner of c1 sent')
+  expect(await succeeds([...send, '--yes'])).toContain('revocation of the owner of c1 sent')
   expect(await succeeds([...send, '--dry-run'])).toContain('dry run: already sent')
 })
 

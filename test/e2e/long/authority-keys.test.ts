@@ -50,7 +50,16 @@ async function change(
     const key = owners.find((owner) => owner.cluster === cluster)!.keyFile
     const by = ['--cluster', cluster, '--owner-key', key, '--genesis', genesisFile, '--out', at(cluster)]
     await succeeds('authority', 'sign', at('proposal'), ...by)
-    await succeeds('node', 'send', at(cluster), '--genesis', genesisFile, '--authority-url', network.authorityUrl)
+    await succeeds(
+      'node',
+      'send',
+      at(cluster),
+      '--yes',
+      '--genesis',
+      genesisFile,
+      '--authority-url',
+      network.authorityUrl,
+    )
     signed.push(at(cluster))
   }
   for (const { files, running } of network.nodes) {

@@ -226,7 +226,7 @@ describe('a network that is founded by the manual', () => {
     )
     expect(joined.status).not.toBe(0)
     const nodeKey = JSON.parse(await n1.done(`baton key show ${folderOf(n1)}/node.key.json --json`)).publicKey
-    await stranger.done(`baton node revoke c1-n1 --key ${nodeKey} --reason none ${asTwin} --out revocation.jws`)
+    await stranger.done(`baton node revoke c1-n1 --key ${nodeKey} --reason none ${asTwin} --out revocation.jws --yes`)
     const notice = `--json '${JSON.stringify({ statement: stranger.read('revocation.jws').trim() })}'`
     expect(await ask(stranger, `${CONTROL_PLANE}/v1/networks/trade/notices`, notice)).toMatchObject({
       body: expect.stringContaining('STATEMENT_INVALID'),

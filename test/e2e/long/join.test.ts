@@ -107,7 +107,7 @@ describe('a node that joins a running network', () => {
   test('[ID8, RG9] its owner revokes the new node while it is master: it is replaced and can no longer connect', async () => {
     const before = await network.master('c2')
     expect(before.name).toBe(FRESH)
-    await baton('node', 'revoke', FRESH, '--cluster', 'c2', '--reason', 'a test', ...signed(), ...authority())
+    await baton('node', 'revoke', FRESH, '--cluster', 'c2', '--reason', 'a test', '--yes', ...signed(), ...authority())
     const after = await network.master('c2', before.epoch + 1)
     expect(after.name).not.toBe(FRESH)
     await waitFor('its links to end', STEP_MS_MAX, async () => (await network.status(FRESH))?.peers.connected === 0)

@@ -53,7 +53,7 @@ test('[MJ1, ID2] an arbiter node that lost its host, disk and key returns with a
   const [said, next] = [join(network.folder, 'member-key.jws'), join(network.folder, 'next.jws')]
   const { genesisFile, owners } = network.files
   const owner = ['--genesis', genesisFile, '--owner-key', owners[0]!.keyFile, '--cluster', 'c1', '--key', publicKey]
-  await baton('node', 'replace-key', lost, '--reason', 'its host burnt', '--out', said, ...owner)
+  await baton('node', 'replace-key', lost, '--reason', 'its host burnt', '--yes', '--out', said, ...owner)
   const { site } = network.node(lost).files
   await baton('node', 'certify', '--node', lost, '--site', site, '--owner-changes', said, '--out', next, ...owner)
   await baton('key', 'install', '--config', configFile, '--certificate', next, '--notices', said)

@@ -110,7 +110,7 @@ test('[MJ1, ID8, RG9] the arbiter nodes replace a revoked master and no longer l
   await load.more(PER_SECOND)
   const before = await network.master('c1')
   const owner = ['--genesis', genesisFile, '--owner-key', owners.find(({ cluster }) => cluster === 'c1')!.keyFile]
-  const how = ['--cluster', 'c1', '--reason', 'host stolen', '--authority-url', authorityUrl]
+  const how = ['--cluster', 'c1', '--reason', 'host stolen', '--yes', '--authority-url', authorityUrl]
   expect(await baton('node', 'revoke', before.name, ...how, ...owner)).toMatchObject({ status: 0, errors: '' })
   const after = await network.master('c1', before.epoch + 1)
   expect(after.name).not.toBe(before.name)

@@ -231,7 +231,7 @@ async function agree(proposal: string, clusters: readonly string[]): Promise<voi
     const file = `${proposal}-${cluster}.jws`
     const owner = `--cluster ${cluster} --owner-key trade/owners/${cluster}.key.pem`
     await reader.done(`baton authority sign ${proposal}.json ${owner} --out ${file}`)
-    await reader.done(`baton node send ${file} --authority-url ${CONTROL_PLANE}`)
+    await reader.done(`baton node send ${file} --authority-url ${CONTROL_PLANE} --yes`)
   }
 }
 

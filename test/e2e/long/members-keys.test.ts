@@ -96,6 +96,7 @@ test('[MB44] the present voters retire the key of the authority, and blocks of a
   const refused = await baton(
     'node',
     'send',
+    '--yes',
     await written('authority', 'sign', outdated, ...signing('c1')),
     ...online(),
   )
@@ -116,7 +117,13 @@ test('[MB44] the present voters retire the key of the authority, and blocks of a
     ...online(),
   )
   for (const cluster of ['c1', C2, C4]) {
-    await succeeds('node', 'send', await written('authority', 'sign', proposal, ...signing(cluster)), ...online())
+    await succeeds(
+      'node',
+      'send',
+      '--yes',
+      await written('authority', 'sign', proposal, ...signing(cluster)),
+      ...online(),
+    )
   }
   const deployed = await ownerChanges()
   await network.killAuthority()

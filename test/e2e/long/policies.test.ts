@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { baton } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { operate } from '../../support/e2e/operator.ts'
+import { operate, tokenOf } from '../../support/e2e/operator.ts'
 
 const SOON = { timeout: 60_000, interval: 100 }
 const LONG = { timeout: 240_000 }
@@ -18,12 +18,16 @@ let load: SteadyLoad
 beforeAll(async () => {
   network = await E2eNetwork.start({ clusters: [3, 3], majorities: ['c2'], preset: 'metro' })
   load = await SteadyLoad.start(network, { perSecond: 10 })
+  // `policy show` and `policy send` list the nodes, and have no owner key to sign for that.
+  const token = join(network.folder, 'viewer.token')
+  writeFileSync(token, await tokenOf(network, 'c1', 'viewer'), { mode: 0o600 })
+  vi.stubEnv('BATON_OPERATOR_TOKEN_FILE', token)
 })
 afterAll(() => network?.stop())
 
 const genesis = () => ['--genesis', network.files.genesisFile]
 const controlPlane = () => ['--authority-url', network.authorityUrl]
-const showAtControlPlane = (...more: string[]) => operate(network, 'c1', 'policy', 'show', ...genesis(), ...more)
+const showAtControlPlane = (...more: string[]) => baton('policy', 'show', ...genesis(), ...controlPlane(), ...more)
 const throughNode = (node: string) => ['--url', network.node(node).files.apiAddress]
 
 function tryChange(cluster: string, ...options: string[]) {
@@ -169,7 +173,7 @@ test(
       'already has policy 3',
     )
     expect((await showAtControlPlane()).output).toMatch(/c1 +3 +wan +required[\s\S]*c1-n3 is not heard/)
-    expect((await baton('node', 'send', kept, ...genesis(), ...controlPlane())).errors).toContain(
+    expect((await baton('node', 'send', kept, '--yes', ...genesis(), ...controlPlane())).errors).toContain(
       'another change came first',
     )
     network.start('c1-n3')
