@@ -65,6 +65,7 @@ export class Impostor {
       genesis: network.files.genesis,
       tls: await identityOf(network, own),
       clock: systemClock,
+      instance: () => ({ id: 'impostor', place: own.peerAddress }),
       listen: { host, port: Number(port) },
       peers: new Map(
         others.map(({ node, cluster, peerAddress }): [NodeId, PeerAddress] => [
