@@ -130,21 +130,6 @@ describe('links between nodes', () => {
     expect(a.events).toEqual(['+c1-b', '-c1-b closed', '+c1-b'])
   })
 
-  test('of two links between the same nodes, the newer one stays', async () => {
-    const b = await startNode('c1-b')
-    const identity = await certify('c1-a')
-    const first = await startNode('c1-a', { identity })
-    first.links.setPeers(peersOf([b]))
-    await untilTrue('first', () => b.links.isOpen(first.id))
-    // The same node from a new process, while the old link still looks alive.
-    const second = await startNode('c1-a', { identity })
-    second.links.setPeers(peersOf([b]))
-    await untilTrue('second', () => b.events.length === 3)
-    expect(b.events).toEqual(['+c1-a', '-c1-a replaced', '+c1-a'])
-    await first.links.stop()
-    b.links.send(first.id, text('to the newest'))
-    await untilTrue('received', () => second.frames.length === 1)
-  })
 
   test('two nodes that dial each other at the same time end up with one link', async () => {
     for (let round = 0; round < 5; round++) {

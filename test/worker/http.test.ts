@@ -101,7 +101,7 @@ describe('bad requests', () => {
       expect(answer.status).toBe(426)
       expect(await answer.json()).toMatchObject({
         error: 'PROTOCOL_VERSION',
-        message: expect.stringMatching(`: upgrade ${behind}$`),
+        message: expect.stringMatching(`: upgrade ${behind}\\.`),
         remedy: expect.any(String),
       })
     }

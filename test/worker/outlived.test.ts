@@ -74,7 +74,7 @@ test('[RG3] a session that was closed here, but never by its host, does not coun
   expect(silent.status).toBe(101)
   await runInDurableObject(authorityOf(c.cluster), (_object, state) => {
     const socket = state.getWebSockets().find((each) => attachmentOf(each).phase === 'challenged')!
-    const open = { phase: 'open', node: c.node, openedAt: Date.now(), protocol: 3, shown: false }
+    const open = { phase: 'open', node: c.node, openedAt: Date.now(), protocol: 6, shown: false }
     socket.serializeAttachment({ ...open, id: attachmentOf(socket).id })
     const opened = () => new Sockets(state).open().map(({ node }) => node)
     expect(opened()).toEqual([a.node, b.node, c.node])

@@ -126,7 +126,7 @@ test('[RG8] a restored registry is frozen by what a node shows when the director
   expect(await b.claim(REFUSED)).toMatchObject({ ok: false, code: 'CLUSTER_FROZEN' })
 })
 
-test('[RG8] the procedure: freeze, raise the generation, then every node opens a new session and shows what it holds', async () => {
+test('[RG8] the procedure: freeze, raise the generation, then every node is asked, and shows what it holds', async () => {
   const cluster = fresh()
   const { copy, nodes } = await switched(cluster)
   const [a, b, c] = nodes
@@ -137,9 +137,8 @@ test('[RG8] the procedure: freeze, raise the generation, then every node opens a
   expect(await operate(cluster, { act: 'freeze' })).toMatchObject({ ok: true, state: { frozen: 'ada: a restore' } })
   expect(await operate(cluster, raise(0))).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
   expect(await operate(cluster, raise(1))).toMatchObject({ ok: true })
-  for (const node of [a, b, c]) await eventually(() => expect(node.closed).toEqual({ code: 4410 }))
+  for (const node of [a, b, c]) expect(await node.take('wantShown')).toMatchObject({ offer: null })
 
-  for (const node of [a, b, c]) await node.connect()
   // A was disconnected when it lost its mastership, so it holds an older grant.
   a.show()
   b.show(held)

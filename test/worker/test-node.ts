@@ -1,4 +1,5 @@
 /** A node of a cluster as the authority sees it: real keys, real certificates, and a real WebSocket to workerd. */
+
 import { exports } from 'cloudflare:workers'
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Epoch, Jws, LogIndex, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
@@ -13,6 +14,7 @@ import type {
 } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
 import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control'
+import { NO_MEMORY } from '../support/samples/no-memory.ts'
 import { eventually } from './eventually.ts'
 import { keyOf, NETWORK } from './network.ts'
 
@@ -130,6 +132,8 @@ export class TestNode {
       protocol: CONTROL_PROTOCOL,
       priority: 0,
       noFailover: false,
+      instance: { id: this.node, place: 'here' },
+      hasGrant: false,
       ...overrides,
     }
     return signStatement('session', proof, signer.privateKey)
@@ -185,6 +189,7 @@ export class TestNode {
       height: 0,
       heardMasterMs: null,
       heardSyncSetMs: null,
+      policy: 0,
       ...overrides,
     })
     return this.take('heard', (heard) => heard.report === report)
@@ -253,8 +258,8 @@ export class TestNode {
 
   /** RG8: shows what this node holds; default: what the last state contained. */
   show(held: Partial<Extract<ToAuthority, { t: 'shown' }>> = {}): void {
-    const { credential, reshape = null } = this.known
-    this.send({ t: 'shown', credential, reshape, ...held })
+    const { credential, reshape } = this.known
+    this.send({ t: 'shown', credential, reshape, memory: { ...NO_MEMORY, isStored: false }, ...held })
   }
 
   async post(

@@ -14,7 +14,7 @@ import { CLUSTERS, NETWORK } from './network.ts'
 import { eventsOf } from './operator-client.ts'
 import { TestNode } from './test-node.ts'
 
-const [C1, C2, C3, C4, C5, C6, C7] = CLUSTERS
+const [C1, C2, C3, C4, C5, C6] = CLUSTERS
 
 const instance = (id: string): ProcessInstance => ({ id, place: `10.0.0.${id}:7000 on host-${id}` })
 
@@ -78,22 +78,17 @@ test('[ID9] a session that ends while it is being checked makes room at once', a
   await second.take('welcome')
 })
 
-test('[ID9, PV2] for a program that does not identify its process, the newest session wins', async () => {
-  for (const [cluster, earlier, newcomer] of [
-    [C4, {}, { instance: instance('2') }],
-    [C5, { instance: instance('1') }, {}],
-  ] as const) {
-    const [first, second] = [await TestNode.make(cluster, 'a'), await TestNode.make(cluster, 'a')]
-    await first.connect(earlier)
-    await second.connect(newcomer)
-    await expect.poll(() => first.closed?.code).toBe(CLOSE.superseded)
-    expect(first.inbox.filter(({ t }) => t === 'twin')).toEqual([])
-  }
+test('[ID9] a process that does not identify itself gets no session, and ends none', async () => {
+  const [first, second] = await twins(C4)
+  await second.open()
+  await second.hello({ instance: undefined })
+  expect(await second.take('refused')).toMatchObject({ code: 'CHALLENGE_INVALID' })
+  expect((await first.report()).t).toBe('heard')
 })
 
 test('[ID9] the process behind a session is still known after the object has hibernated', async () => {
-  const [first, second] = await twins(C6)
-  await evictDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${C6}`))
+  const [first, second] = await twins(C5)
+  await evictDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${C5}`))
   running(first)
   await second.open()
   await second.hello({ instance: instance('2') })
@@ -101,13 +96,13 @@ test('[ID9] the process behind a session is still known after the object has hib
 })
 
 test('[ID9, RG11] such a refusal is an alert, and other refusals are not', async () => {
-  await twins(C7)
-  await runInDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${C7}`), (_, state) => {
+  await twins(C6)
+  await runInDurableObject(env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${C6}`), (_, state) => {
     const sql = durableSql(state.storage, new Usage())
     const entered: (string | null)[] = []
     const alerts = { enter: (_seq: number, code: string | null) => void entered.push(code) }
     const attempts = new Attempts(sql, authorityClock(), new EventLog(sql, () => undefined), alerts)
-    const refused = { event: 'session-refused', who: `${C7}-a`, why: 'a test', evidence: null } as const
+    const refused = { event: 'session-refused', who: `${C6}-a`, why: 'a test', evidence: null } as const
     attempts.refused('192.0.2.7', { ...refused, code: 'IDENTITY_IN_USE' })
     attempts.refused('192.0.2.7', { ...refused, code: 'CHALLENGE_INVALID' })
     expect(entered).toEqual(['identity-in-use', null])

@@ -208,6 +208,7 @@ export class RegistryNode {
       height: height(),
       heardMasterMs: this.isMaster ? null : 20,
       heardSyncSetMs: 20,
+      policy: 0,
       complete: true,
     })
   }

@@ -33,7 +33,6 @@ function flow(write: (packet: Uint8Array) => void, onFrame: (frame: Uint8Array) 
     now: () => now++,
     progressMs: 5,
     lateMs: () => now % 8,
-    tellsLateness: true,
     write,
     onFrame,
     onArriving: () => undefined,

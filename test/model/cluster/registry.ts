@@ -119,7 +119,7 @@ function reportOf(state: RegistryState, node: NodeId, restarted: boolean): Regis
     height: 0,
     ...(restarted ? { restarted } : {}),
   }
-  const report = { ...said, durableIndex: 0 as never, heardMasterMs: null, heardSyncSetMs: null }
+  const report = { ...said, durableIndex: 0 as never, heardMasterMs: null, heardSyncSetMs: null, policy: 0 }
   return { kind: 'report', node, session: node, report }
 }
 

@@ -237,7 +237,6 @@ function startGate() {
     behind: () => null,
     order: () => null,
     fork: () => null,
-    chainIdBlockers: () => ({ older: [], away: [] }),
     signedInFile: () => null,
     wallClock: () => now.clock,
   })

@@ -85,7 +85,6 @@ function startGate() {
     isStalled: () => false,
     order: () => now.order,
     fork: () => null,
-    chainIdBlockers: () => ({ older: [], away: [] }),
     signedInFile: () => null,
     wallClock: () => 0,
   })

@@ -264,7 +264,6 @@ export class Engines {
       order: () =>
         signStateOf(host.state).lost && !this.#isFenced(host) ? null : (process.order ?? this.#firstOrder(host)),
       fork: () => null,
-      chainIdBlockers: () => ({ older: [], away: [] }),
       signedInFile: () => null,
       wallClock: () => this.#world.now,
     })

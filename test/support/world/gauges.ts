@@ -19,7 +19,6 @@ export const NOTHING_MEASURED: Measured = {
   isSignerSlow: false,
   isFull: false,
   unserved: [],
-  older: [],
   engines: [],
 }
 

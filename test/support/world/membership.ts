@@ -94,8 +94,7 @@ export class WorldMembership {
   }
 
   linkOpened(host: Host, peer: Host): void {
-    const link = this.#links.linkOf(host, peer.node) ?? {}
-    for (const message of this.of(host).offers.announcement(link)) this.#links.send(host, peer.node, message)
+    for (const message of this.of(host).offers.announcement()) this.#links.send(host, peer.node, message)
   }
 
   onMembers(host: Host, from: NodeId, { changes, lines }: Members): void {

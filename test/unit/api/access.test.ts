@@ -29,7 +29,7 @@ let api: ApiServer
 let access: ApiAccess
 let refused: RefusedRequest[]
 let obstacle: string | null
-let logged: { readonly event: string }[]
+let logged: object[]
 
 beforeAll(async () => {
   authority = await makeAuthority('ours')
@@ -54,7 +54,7 @@ async function serve(
 ) {
   for (const [key, text] of Object.entries(texts)) writeFileSync(join(folder, key), text, { mode: 0o600 })
   const files = Object.fromEntries(Object.keys(texts).map((key) => [key, join(folder, key)]))
-  const say = (fields: object) => void logged.push(fields as { event: string })
+  const say = (fields: object) => void logged.push(fields)
   const config = {
     api: { names, files },
     listen: { peer: LISTEN, api: LISTEN },
@@ -265,7 +265,7 @@ describe('TLS', () => {
 test('[API13] files that do not fit together leave the old ones in use, and are an error in the log only if they stay so', async () => {
   await serve({ ...issued })
   const files = { certificate: join(folder, 'certificate'), key: join(folder, 'key') }
-  const say = (fields: object) => void logged.push(fields as { event: string })
+  const say = (fields: object) => void logged.push(fields)
   const watch = await SecretsWatch.open(files, { info: say, warn: say, error: say })
   const used = watch.secrets
   writeFileSync(files.certificate, (await authority.issue('localhost')).certificate)

@@ -27,7 +27,7 @@ export async function startLedgerNode(rules: RulesVersion) {
     const transaction = decodeSigned(sha256, bytes)
     if (!transaction.ok) throw new BatonError(transaction.code, transaction.why)
     const admission = admitTransaction(sha256, ledger.chain, transaction.value, ledger.store, APPLICATION)
-    if (!admission.ok) throw new BatonError(admission.code, admission.why)
+    if (!admission.ok) throw new BatonError(admission.code, admission.why, { details: { ...admission.reason } })
     const receipt = admission.kind === 'executed' ? admission.receipt : ledger.run(transaction.value).receipts[0]!
     decided.set(receipt.id, { shownAs: (await show(bytes)).id, receipt })
     return { id: receipt.id, height: receipt.height, index: receipt.index, receipt }

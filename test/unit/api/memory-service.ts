@@ -17,6 +17,7 @@ import type {
   Submitted,
   TransactionService,
 } from '../../../node-runtime/src/api/node-service.ts'
+import { GENESIS, HASH_A } from '../../support/samples/fixed-network.ts'
 import { ORIGIN } from '../ledger/ledger-network.ts'
 
 export interface MemoryService extends NodeService, TransactionService, ChainService {
@@ -31,6 +32,24 @@ export interface MemoryService extends NodeService, TransactionService, ChainSer
   /** The answer of `/v1/masters`. */
   known: MastersAnswer
 }
+
+/** The parts of a status that have nothing to tell. */
+export const QUIET_STATUS = {
+  chain: { lastBlockMsAgo: null, stands: null },
+  blocks: { first: 1 as Height, damaged: [] },
+  pendingAlerts: [],
+  genesis: HASH_A,
+  rules: { version: 1, known: 4, named: {}, from: {} },
+  application: { first: null, agreed: [], votes: {}, installed: [] },
+  policy: { number: 0, ...GENESIS.clusters[0]!.policy },
+  members: { number: 0, voters: [], observers: [], former: [] },
+  peers: { connected: 0, configured: 0, programs: {}, unreached: [] },
+  links: { dialOnly: false, relays: [], relayed: [] },
+  roundTrips: { sites: [], controlPlaneMs: null },
+  lastDay: { knownMs: 0, members: [] },
+  verifier: 'OpenSSL',
+  disk: { state: 'unknown', sizeBytes: null, freeBytes: null, roomBytes: null, bytesPerDay: null, daysLeft: null },
+} satisfies Partial<NodeStatus>
 
 export function createMemoryService(node = 'c1-n1'): MemoryService {
   const chain: ProvenTransaction[] = []
@@ -109,15 +128,31 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       }
     },
     status: () =>
-      ({ node, cluster: 'c1', network: 'trade', role: service.role, height: chain.length }) as unknown as NodeStatus,
+      ({
+        ...QUIET_STATUS,
+        node,
+        cluster: 'c1',
+        network: 'trade',
+        role: service.role,
+        height: chain.length,
+      }) as unknown as NodeStatus,
     health: () => ({
       healthy: service.unhealthy === null,
       reasons: service.unhealthy === null ? [] : [{ code: service.unhealthy, why: 'said the test' }],
+      warnings: [],
     }),
     readiness: () => ({ node: service.status().node, ready: !service.cutOff, why: service.cutOff ? 'cut off' : null }),
     async canStop() {
       const { node, role } = service.status()
-      return { node, role, linked: !service.cutOff, canStop: !service.cutOff, why: service.cutOff ? 'no master' : null }
+      return {
+        node,
+        role,
+        linked: !service.cutOff,
+        canStop: !service.cutOff,
+        why: service.cutOff ? 'no master' : null,
+        alerts: [],
+        pendingAlerts: [],
+      }
     },
     isMaster: () => service.role === 'master',
     isStandby: () => service.role === 'standby',

@@ -119,7 +119,7 @@ export async function realNode() {
     genesisState: host.state.chain,
     store: host.store,
     driver: { commitExecuted() {} },
-    links: () => ({ open: () => [], isHeard: () => false, protocolOf: () => null }),
+    links: () => ({ open: () => [], isHeard: () => false }),
     send: () => false,
     clock: { now: () => world.now },
     log: { warn: (fields: unknown) => reported.push(fields) },

@@ -265,7 +265,7 @@ describe('reading', () => {
     ] as const) {
       const answer = await call(path, { method: path === '/v0/status' ? 'GET' : 'POST' })
       expect(answer).toMatchObject({ status: 426, body: { error: 'PROTOCOL_VERSION' } })
-      expect((answer.body as { message: string }).message).toMatch(new RegExp(`: upgrade ${behind}$`))
+      expect((answer.body as { message: string }).message).toMatch(new RegExp(`: upgrade ${behind}\\.`))
     }
   })
 })

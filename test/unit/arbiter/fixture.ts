@@ -271,6 +271,7 @@ export class ArbiterNodes {
       height: 1,
       heardMasterMs: null,
       heardSyncSetMs: null,
+      policy: 0,
       ...overrides,
     }
     this.feed(node, { kind: 'report', report })

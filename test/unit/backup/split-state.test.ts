@@ -16,7 +16,7 @@ import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-f
 import { CROWD } from '../../support/reference-tree.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { CLUSTERS, ownerOf, signedGenesis } from '../../support/samples/signed-chain.ts'
-import { type Alter, firstPage, takeState } from '../daemon/snapshots/donor.ts'
+import { type Alter, takeState } from '../daemon/snapshots/donor.ts'
 import { SignedConsortium } from '../members/signed-consortium.ts'
 
 const VERSION_4 = 4
@@ -83,11 +83,6 @@ test.each<[string, (rows: Row[]) => Row[], RegExp]>([
     return { ...page, page: encodeCanonical([change((decoded.value as [Row[]])[0])]) }
   }
   expect((await takeState(donor, fresh(), alter)).outcome).toMatch(why)
-})
-
-test('[LE52] a peer of 0.3.0 is offered no state of version 4', async () => {
-  expect((await firstPage(donor)).length).toBeGreaterThan(0)
-  expect(await firstPage({ ...donor, protocol: 7 })).toHaveLength(0)
 })
 
 test('[BK3] a backup with branches verifies, also by execution; a row below a branch cannot be changed, removed or added', async () => {

@@ -48,7 +48,7 @@ test('a submission that reaches no node says so once for each outage, also befor
   tally.executed += 1
   await vi.advanceTimersByTimeAsync(20_000)
   expect(written).toEqual([silence, silence])
-  status.mockResolvedValueOnce({} as NodeStatus)
+  status.mockResolvedValueOnce({ chain: { stands: null } } as NodeStatus)
   await vi.advanceTimersByTimeAsync(20_000)
   expect(written).toEqual([silence, silence, silence])
   status.mockImplementation(client.status)

@@ -20,8 +20,8 @@ let folder: string
 const servers: Server[] = []
 const added: (typeof LOG)[number][] = []
 
-/** @param version an earlier one ignores `before`; none: an arbiter node */
-async function controlPlane(version: 'present' | 'earlier' | 'none'): Promise<string> {
+/** @param version none: an arbiter node */
+async function controlPlane(version: 'present' | 'none'): Promise<string> {
   const server = createServer((request, response) => {
     if (version === 'none') {
       response.writeHead(404).end(JSON.stringify({ error: 'NOT_FOUND', message: 'this node has no such route' }))
@@ -29,7 +29,7 @@ async function controlPlane(version: 'present' | 'earlier' | 'none'): Promise<st
     }
     const query = new URL(request.url!, 'http://x').searchParams
     const limit = Number(query.get('limit'))
-    const before = version === 'earlier' ? null : query.get('before')
+    const before = query.get('before')
     const log = [...LOG, ...added]
     const last = log.filter(({ seq }) => seq < Number(before)).slice(-limit)
     const first = last[0]?.seq ?? 1
@@ -62,9 +62,9 @@ const numbers = (text: string) =>
     .split('\n')
     .map((line) => Number(line.split(' ')[0]))
 
-describe.each(['present', 'earlier'] as const)('baton events with a control plane of the %s version', (version) => {
-  it('[RG11] shows the newest events of a kind, oldest first', { timeout: TIMEOUT_MS }, async () => {
-    const url = await controlPlane(version)
+describe('baton events', { timeout: TIMEOUT_MS }, () => {
+  it('[RG11] shows the newest events of a kind, oldest first', async () => {
+    const url = await controlPlane('present')
     const [last, grants, all, some] = await Promise.all([
       events(url, '--last', '3'),
       events(url, '--last', '60', '--kind', 'granted,paused', '--json'),
@@ -80,9 +80,7 @@ describe.each(['present', 'earlier'] as const)('baton events with a control plan
     expect(numbers(all.stdout)).toHaveLength(112)
     expect(numbers(some.stdout)).toEqual([449, 450])
   })
-})
 
-describe('baton events', { timeout: TIMEOUT_MS }, () => {
   it('[RG11] --follow goes on after the newest events, with the same kinds', async () => {
     const url = await controlPlane('present')
     let text = ''

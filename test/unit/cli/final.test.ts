@@ -56,9 +56,6 @@ describe('what a final statement ends', () => {
       'c1-n3 is an ordinary node of c1: master and standby stay; its key key of c1-n3 can never be used again',
       `c1-n4 has never started; its key ${KEY} can never be used again`,
     ])
-    // A control plane of an earlier version does not say who joined with which token.
-    const { joinToken: _, ...earlier } = NODES[0]!
-    expect(whatEnds(token, listed([earlier]))[1]).toContain('every node that has joined with it is revoked')
   })
 })
 
@@ -93,11 +90,12 @@ describe('a final command', () => {
     await expect(mayEnd({}, look)).rejects.toThrow('not confirmed')
   })
 
-  it('[CLI9] goes on without a question with --yes, and without a terminal, as scripts of earlier versions expect', async () => {
+  it('[CLI9] goes on without a question with --yes, which it needs without a terminal', async () => {
     terminal(true)
     expect(await mayEnd({ yes: true }, look)).toBe(true)
     terminal(false)
-    expect(await mayEnd({}, look)).toBe(true)
+    expect(await mayEnd({ yes: true }, look)).toBe(true)
+    await expect(mayEnd({}, look)).rejects.toMatchObject({ code: 'BAD_REQUEST' })
     expect(printed).toBe('')
   })
 

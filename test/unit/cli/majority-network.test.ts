@@ -82,6 +82,7 @@ describe('a network with clusters that have arbiter nodes', { timeout: TIMEOUT_M
       key,
       '--reason',
       'its disk is lost',
+      '--yes',
       ...genesis(),
       ...more,
     )

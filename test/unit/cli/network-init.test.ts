@@ -43,7 +43,7 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it('[LE19] begins with version 4 of the ledger rules, or on request with one that older programs know', async () => {
+  it('[LE19] begins with version 4 of the ledger rules, or for a test with an earlier one', async () => {
     const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 1 })
     const addressOf = addressesFrom('127.0.0.1', 7100, clusters)
     const plan = { network: 'trade', clusters, addressOf, authorityUrl: 'http://a:1' }

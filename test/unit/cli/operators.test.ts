@@ -96,8 +96,9 @@ describe('baton operator revoke', { timeout: TIMEOUT_MS }, () => {
     return runBaton(['operator', 'revoke', id, ...options], { cwd: join(folder, 'net') })
   }
 
-  it('[ID7, ID8, CLI3] revokes a token by its id: signed offline, so that anyone can send it', async () => {
-    const made = await revoke('token-1', '--out', 'revocation.jws', '--json')
+  it('[ID7, ID8, CLI3, CLI9] revokes a token by its id: signed offline, so that anyone can send it', async () => {
+    expect(await revoke('token-1', '--out', 'revocation.jws')).toMatchObject({ status: 65, stderr: expect.stringContaining('--yes') })
+    const made = await revoke('token-1', '--out', 'revocation.jws', '--json', '--yes')
     expect(made).toMatchObject({ status: 0, stderr: '' })
     const genesis = parseGenesis(readFileSync(join(folder, 'net/genesis.json'), 'utf8'))
     if (!genesis.ok) throw new Error(genesis.why)
@@ -118,7 +119,7 @@ describe('baton operator revoke', { timeout: TIMEOUT_MS }, () => {
       'sign with the private key of',
     ],
   ])('[ID1, ID8, CLI1] refuses %s', async (_, id, options, status, text) => {
-    const refused = await revoke(id, ...options)
+    const refused = await revoke(id, '--yes', ...options)
     expect({ status: refused.status, stdout: refused.stdout }).toEqual({ status, stdout: '' })
     expect(refused.stderr).toContain(text)
   })

@@ -162,7 +162,7 @@ test('[CLI3, ID1, LE13] an owner rotates its key on a machine without a network,
   expect((await rotate('--owner-key', 'owners/c1.key.pem', ...bundle)).stderr).toContain('exists: nothing was written')
   expect(edge.requests).toBe(asked)
 
-  const send = ['node', 'send', 'rotation.jws', '--authority-url', url]
+  const send = ['node', 'send', 'rotation.jws', '--authority-url', url, '--yes']
   expect((await baton(...send)).stderr).toContain('give --out FILE for the recorded change')
   expect([edge.requests, edge.kept.length]).toEqual([asked, 1])
   // No node runs, so the ledger keeps the old key.
@@ -200,7 +200,7 @@ test('[ID1] a rotation that was signed without knowing earlier ones is refused b
   const again = await rotate('--owner-key', 'owners/c1.key.pem', '--out', 'second.jws')
   // It is signed offline without knowing the earlier rotation, but its number is already taken.
   expect(again.status).toBe(0)
-  const late = await baton('node', 'send', 'second.jws', '--authority-url', url, '--out', 'late.jws')
+  const late = await baton('node', 'send', 'second.jws', '--authority-url', url, '--out', 'late.jws', '--yes')
   expect(late.status).not.toBe(0)
   expect(late.stderr).toContain('the next one must be 2')
   expect(existsSync(at('late.jws'))).toBe(false)

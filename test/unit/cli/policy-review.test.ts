@@ -39,7 +39,6 @@ test.each([
   ['more standbys than nodes', { ...REQUIRED, syncReplicas: 2 }, [STANDBY], 'only 1 can be one'],
   ['a node that may not be a standby', REQUIRED, [{ ...STANDBY, mayStandBy: false }], 'only 0 can be one'],
   ['no running node beside the master', REQUIRED, [away('n2', 'ordinary')], 'would stop voting'],
-  ['a node of an earlier version', REQUIRED, [{ ...STANDBY, policyNumber: null }], 'upgrade first'],
 ])('[PO5] required is refused with %s', (_, values, others, why) => {
   expect(review(values, others).refusals).toEqual([expect.stringContaining(why)])
 })

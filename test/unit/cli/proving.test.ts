@@ -1,10 +1,12 @@
 /** The commands that prove, and what exports show of a sale. */
+
 import { appendFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
 import { decimalsIn } from '../../../node-runtime/src/cli/chain/amounts.ts'
 import { ProgressFile } from '../../../node-runtime/src/ledger-tools/submit/progress-file.ts'
+import { HASH_A } from '../../support/samples/fixed-network.ts'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from '../client/proving-node.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -110,7 +112,7 @@ test('[CLI3] only their owner can read exports, saved proofs and progress files'
   await baton('query', 'record', 'invoice/1', ...GENESIS, '--save', 'own.json')
   const progress = new ProgressFile(pathOf('own.progress'), {
     network: node.genesis.network,
-    genesis: null,
+    genesis: HASH_A,
     signer: null,
   })
   await progress.begin().finally(() => progress.close())

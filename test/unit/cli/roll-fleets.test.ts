@@ -10,6 +10,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Hosts } from '../../../node-runtime/src/operator/roll/hosts.ts'
 import { Pods } from '../../../node-runtime/src/operator/roll/pods.ts'
 import { testNode } from '../../support/test-node.ts'
+import { QUIET_STATUS } from '../api/memory-service.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-fleets-'))
 afterAll(() => {
@@ -18,7 +19,7 @@ afterAll(() => {
 })
 
 /** The master n1 has a link with n3 only, and no node can stop. */
-async function member(node: string, pendingAlerts?: readonly string[]) {
+async function member(node: string, pendingAlerts: readonly string[] = []) {
   const role = node === 'n1' ? 'master' : 'ordinary'
   const server = createServer(({ url }, response) => {
     const nodes = ['n2', 'n3'].map((node) => ({
@@ -27,9 +28,9 @@ async function member(node: string, pendingAlerts?: readonly string[]) {
       apiAddress: '127.0.0.1:1',
       linked: node === 'n3',
     }))
-    const status = { node, cluster: 'c1', role, height: 1, syncSet: ['n1'], uptimeMs: performance.now() }
-    const canStop = { node, role, linked: true, canStop: false, why: 'no majority' }
-    const answer = url!.includes('stop') ? canStop : { ...status, pendingAlerts, reasons: [], masters: [], nodes }
+    const status = { ...QUIET_STATUS, node, cluster: 'c1', role, height: 1, syncSet: ['n1'], uptimeMs: performance.now() }
+    const canStop = { node, role, linked: true, canStop: false, why: 'no majority', alerts: [], pendingAlerts }
+    const answer = url!.includes('stop') ? canStop : { ...status, pendingAlerts, reasons: [], warnings: [], masters: [], nodes }
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answer))
   }).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
@@ -37,7 +38,7 @@ async function member(node: string, pendingAlerts?: readonly string[]) {
   return { node, peerAddress: '127.0.0.1:1', apiAddress: `127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
-async function hosts(command: string, pendingAlerts?: readonly string[]): Promise<Hosts> {
+async function hosts(command: string, pendingAlerts: readonly string[] = []): Promise<Hosts> {
   const members = await Promise.all(['n1', 'n2', 'n3'].map((node) => member(node, pendingAlerts)))
   const fleet = await Hosts.open({ cluster: 'c1', members, retired: [], urls: [], command, commandMs: 20_000 } as never)
   await fleet.look()
@@ -66,7 +67,7 @@ async function pods(initContainers: readonly string[], linked: boolean, given: G
     observedGeneration = 2,
     annotations,
     alerts,
-    pendingAlerts,
+    pendingAlerts = [],
     warn = () => {},
   } = given
   const metadata = (name: string) => ({
@@ -94,7 +95,7 @@ async function pods(initContainers: readonly string[], linked: boolean, given: G
     },
     { kind: 'Pod', metadata: metadata('n1-0'), spec, status },
   ]
-  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no', alerts, pendingAlerts }
+  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no', alerts: alerts ?? [], pendingAlerts }
   const script = `#!/bin/sh
 case "$*" in
   *statefulsets,pods*) echo '${JSON.stringify({ items })}' ;;

@@ -92,18 +92,17 @@ c3 has voted for height 7000: only votes for the same height count together.
     expect((await vote('--at', '9000', ...owner('c4'))).stdout).toContain('So version 2 begins at height 9000.')
   })
 
-  it('[LE52] the dry run for version 4 needs no key, sends nothing, and says from which size old clients need an upgrade', async () => {
-    rules = rules.map((status) => ({ ...status!, version: 3, known: 4 }))
-    const options = ['--at', '9000', '--genesis', file('genesis.json'), '--url', url(0)]
-    const tried = await runBaton(['rules', 'vote', '4', ...options, '--dry-run'])
-    expect(tried).toMatchObject({ status: 0, stderr: '' })
-    expect(tried.stdout).toMatch(
-      /need an upgrade when the state has about 1\.2 million entries.*now unknown.*dry run: /s,
-    )
-    const json = await runBaton(['rules', 'vote', '4', ...options, '--dry-run', '--json'])
-    expect(JSON.parse(json.stdout)).toMatchObject({ dryRun: true, oldClients: { upgradeFrom: 1_200_000 } })
+  it('[LE19] a dry run needs no key, and sends nothing', async () => {
+    expect(await vote('--at', '9000', '--dry-run')).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining('dry run: '),
+    })
+    expect(JSON.parse((await vote('--at', '9000', '--dry-run', '--json')).stdout)).toEqual({
+      dryRun: true,
+      version: 2,
+      at: 9_000,
+    })
     expect(sent()).toEqual([])
-    expect((await runBaton(['rules', 'vote', '4', ...options, ...owner('c1')])).stdout).toContain('1.2 million entries')
   })
 
   it('[LE19] refuses a height that is over, and with an explanation one that is close', async () => {
@@ -128,7 +127,7 @@ c3 has voted for height 7000: only votes for the same height count together.
     const unsure = await vote('--at', '9000', ...owner('c1'))
     expect(unsure.status).toBe(65)
     expect(unsure.stderr).toContain('c3-n1 did not say whether their programs know version 2: no answer from')
-    rules[1] = undefined
+    rules[1] = { ...rules[1]!, known: 1 }
     const old = await vote('--at', '9000', '--yes', ...owner('c1'))
     expect(old.status).toBe(65)
     expect(old.stderr).toContain('the programs of c2-n1 do not know version 2: these nodes would stop at that height')

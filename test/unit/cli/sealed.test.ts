@@ -159,3 +159,14 @@ test('[SE4] without --seal-for, no new line of a sealed list is sent: in its fil
   const { status } = await runBaton(['submit', '-', ...options], { input: JSON.stringify(puts('new')[0]) })
   expect([status, (await client.query('record/list/new')).value]).toEqual([65, null])
 })
+
+test('[SE4] --restart does not make a sealed list plain, however often it is tried', async () => {
+  const lines = [{ put: { key: 'again/1', value: 'confidential' } }]
+  const plain = [{ put: { key: 'again/2', value: 'confidential' } }]
+  await submit('again.jsonl', lines, { sealFor: [seller] })
+  for (const _ of [1, 2]) await expect(submit('again.jsonl', plain, { restart: true })).rejects.toThrow('were sealed')
+  // Without a record, the restart goes through, and the new progress file still knows.
+  await submit('again.jsonl', [{ pay: { asset, to: buyer, amount: 1, reference: 'again' } }], { restart: true })
+  await expect(submit('again.jsonl', plain, { restart: true })).rejects.toThrow('were sealed')
+  expect((await client.query('record/again/2')).value).toBeNull()
+})

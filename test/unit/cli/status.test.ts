@@ -16,7 +16,7 @@ import { viewForeign, viewNetwork } from '../../../node-runtime/src/operator/sta
 import { ownNodes } from '../../../node-runtime/src/setup/config/own-node.ts'
 import { OWNER_C1 } from '../../support/samples/fixed-network.ts'
 import { testNode } from '../../support/test-node.ts'
-import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
+import { createMemoryService, type MemoryService, QUIET_STATUS } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -33,6 +33,7 @@ function statusOf(node: string, change: Partial<NodeStatus> = {}): NodeStatus {
   const cluster = node.slice(0, 2)
   const token = { generation: 0, epoch: 1 }
   return {
+    ...QUIET_STATUS,
     node,
     cluster,
     site: 'x',
@@ -69,7 +70,11 @@ beforeEach(async () => {
   const unseen = [{ cluster: 'c2', node: 'c2-n2' }] as unknown as KnownNode[]
   known = { network: 'trade' as NetworkId, masters: [], nodes, unseen }
   services[0]!.masters = () => known
-  services[1]!.health = () => ({ healthy: false, reasons: [{ code: 'stalled', why: 'its disk is slow' }] })
+  services[1]!.health = () => ({
+    healthy: false,
+    reasons: [{ code: 'stalled', why: 'its disk is slow' }],
+    warnings: [],
+  })
 })
 afterEach(async () => {
   await Promise.all(apis.map((api) => api.stop(0)))
@@ -122,7 +127,7 @@ describe('baton status', { timeout: TIMEOUT_MS }, () => {
 
   it('[DG3] --check judges the chain of each asked network, in any order', async () => {
     services[0]!.status = () => statusOf('c1-n1', { network: 'trade' } as never)
-    services[1]!.health = () => ({ healthy: true, reasons: [] })
+    services[1]!.health = () => ({ healthy: true, reasons: [], warnings: [] })
     const check = async (chain: ChainProgress, ...order: number[]) => {
       services[1]!.status = () => statusOf('c9-n1', { network: 'hub', height: 70, chain } as never)
       return runBaton(['status', '--check', '--url', order.map(url).join()])
@@ -268,7 +273,11 @@ c2-n1, c2-n2  runs: nodes that answer are linked with it, but its API does not a
       statusOf(node, { peers: { unreached: [{ node: other, site: 'x' }] } } as never)
     services[0]!.status = lacks('c1-n1', 'c1-n2')
     services[1]!.status = lacks('c1-n2', 'c1-n1')
-    services[1]!.health = () => ({ healthy: false, reasons: [{ code: 'disk-stopped', why: 'the disk is full' }] })
+    services[1]!.health = () => ({
+      healthy: false,
+      reasons: [{ code: 'disk-stopped', why: 'the disk is full' }],
+      warnings: [],
+    })
     const { stdout } = await runBaton(['status', '--url', url(0)])
     expect(stdout).toContain('c1-n2  disk-stopped: the disk is full')
     expect(stdout).not.toContain('check the network')
@@ -291,15 +300,13 @@ c1-n1  no link with site y (c1-n2): check`)
   })
 
   it('names the verifier of signatures, and the nodes where they differ', async () => {
-    const said = async (...verifiers: readonly (string | undefined)[]) => {
+    const said = async (...verifiers: readonly string[]) => {
       for (const [at, verifier] of verifiers.entries())
         services[at]!.status = () => statusOf(`c1-n${at + 1}`, { verifier } as never)
       const survey = await surveyOnce({ urls: [url(0), url(1)], onlyGiven: true })
       return /^Verifier.*/m.exec(viewNetwork(survey, { json: false, onlyGiven: true }).lines.join('\n'))?.[0]
     }
-    expect(await said(undefined, undefined)).toBeUndefined()
     expect(await said('libsodium', 'libsodium')).toBe('Verifier of signatures: libsodium.')
-    expect(await said('libsodium', undefined)).toBe('Verifier of signatures: libsodium on c1-n1.')
     expect(await said('libsodium', 'OpenSSL')).toBe('Verifier of signatures: libsodium on c1-n1; OpenSSL on c1-n2.')
     expect((await runBaton(['status', '--url', url(0)])).stdout).toMatch(
       /^Verifier of signatures: libsodium on c1-n1;/m,
@@ -354,7 +361,7 @@ c1-n1  no link with site y (c1-n2): check`)
     }
     expect(await printed(lost, lost), 'the nodes reach a quorum').not.toContain('recovery continue')
     for (const service of services)
-      service.health = () => ({ healthy: false, reasons: [{ code: 'side-lost', why: '' }] })
+      service.health = () => ({ healthy: false, reasons: [{ code: 'side-lost', why: '' }], warnings: [] })
     expect(await printed(lost, lost)).toMatch(
       /Then nothing is lost.*\n.*\n {2}baton status\n.*lost for good.*\n {2}baton recovery continue c2\n/,
     )
@@ -411,7 +418,7 @@ c1-n2  stalled: its disk is slow
     }
     expect(await exits(), 'c2 is silent').toEqual([0, 69])
     known = { ...known, nodes: known.nodes.slice(0, 2), unseen: [] }
-    services[1]!.health = () => ({ healthy: true, reasons: [] })
+    services[1]!.health = () => ({ healthy: true, reasons: [], warnings: [] })
     expect(await exits()).toEqual([0, 0])
     services[0]!.status = () => statusOf('c1-n1', { chain: STALLED })
     expect(await exits()).toEqual([0, 76])
@@ -449,7 +456,7 @@ describe('the first line of baton status', () => {
         url: null,
         why: '',
         linked: null,
-        answer: { status, health: { healthy: true, reasons: [] }, overview: null, stale: null },
+        answer: { status, health: { healthy: true, reasons: [], warnings: [] }, overview: null, stale: null },
       }),
     )
     return chainLine(diagnose(overviewOfSurvey(nodes)), chainOf(statuses), now)
@@ -472,11 +479,5 @@ describe('the first line of baton status', () => {
     const standby = statusOf('c1-n2', { role: 'standby', chain: STALLED })
     expect(lineOf(standby)).toMatch('THE CHAIN HAS STALLED')
     expect(lineOf(standby, statusOf('c1-n1'))).toMatch('The chain moves')
-  })
-
-  it('admits that nodes of an older version do not say it', () => {
-    const { chain, ...older } = statusOf('c1-n1')
-    expect(chain).toBe(MOVES)
-    expect(lineOf(older)).toMatch('It is unknown whether the chain moves')
   })
 })

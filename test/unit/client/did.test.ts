@@ -227,12 +227,11 @@ test('[DI7] without an address, the status is at a DID URL, whose list is proven
 
 test('[DI7] a credential with the status of 0.3.0 verifies and can be revoked', async () => {
   const issuer = await created()
-  const jwt = await did.issueCredential(client, SELLER, { issuer, number: 7 }, CLAIMS, { legacyStatus: true })
-  expect(decodeJwt(jwt).credentialStatus).toEqual({
-    type: 'BatonStatusListEntry',
-    statusPurpose: 'revocation',
-    statusListIndex: '7',
-  })
+  const issued = await did.issueCredential(client, SELLER, { issuer, number: 1 }, CLAIMS)
+  const credentialStatus = { type: 'BatonStatusListEntry', statusPurpose: 'revocation', statusListIndex: '7' }
+  const jwt = await new CompactSign(Buffer.from(JSON.stringify({ ...decodeJwt(issued), credentialStatus })))
+    .setProtectedHeader({ ...decodeProtectedHeader(issued), alg: 'EdDSA' })
+    .sign(SELLER.privateKey)
   expect(await verdict(jwt, issuer)).toBe('none')
   await did.revokeCredential(client, AGENT, { issuer, number: 7 })
   expect(await verdict(jwt, issuer)).toBe('REVOKED')
@@ -499,10 +498,6 @@ test('wrong arguments are refused before anything is signed', async () => {
     ...['list.jwt', 'https://a:b@x.example', 'https://x.example#a'].map((statusUrl) =>
       did.issueCredential(client, SELLER, { issuer, number: 1 }, CLAIMS, { statusUrl }),
     ),
-    did.issueCredential(client, SELLER, { issuer, number: 1 }, CLAIMS, {
-      statusUrl: 'https://x.example',
-      legacyStatus: true,
-    }),
     did.signStatusList(client, SELLER, { issuer, validForMs: 5 }),
     issue({ ...CLAIMS, issuer: 'me' }),
     issue({ credentialSubject: {} }),

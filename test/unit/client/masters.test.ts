@@ -59,7 +59,7 @@ async function network(): Promise<[TestNode, TestNode, TestNode, TestNode]> {
 }
 
 function tell(told: readonly TestNode[], masters: readonly Master[]): void {
-  const known = nodes.map(({ address }) => ({ cluster: C1, node: 'x' as NodeId, apiAddress: address }))
+  const known = nodes.map(({ address }) => ({ cluster: C1, node: 'x' as NodeId, apiAddress: address, linked: true }))
   for (const { service } of told) service.known = { network: NETWORK, masters, nodes: known }
 }
 

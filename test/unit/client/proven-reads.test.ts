@@ -110,25 +110,6 @@ describe('queries', () => {
     })
   })
 
-  test('[API21] a node of 0.2.0 proves one entry, and needs the next block', async () => {
-    const own = await ownNode()
-    await own.decide(put('v'))
-    own.liar.lie = (path, { reads: _, ...body }) =>
-      /effects=|writers=/.test(path) ? new BatonError('BAD_REQUEST', 'there is no such parameter') : body
-    await expect(own.read((client) => client.provenQuery('record/k'))).rejects.toMatchObject({ code: 'NOT_FOUND' })
-    const { lie } = own.liar
-    own.liar.lie = async (path, body) => {
-      if (path.startsWith('/v1/query')) await own.decide()
-      return lie(path, body)
-    }
-    await own.indexed()
-    await own.read(async (client) => {
-      expect(await client.provenHistory('k')).toMatchObject({ versions: [{ value: 'v' }], ownerChanges: null })
-      expect((await client.provenTransactions({ key: 'k' })).transactions).toHaveLength(1)
-      await expect(client.provenQuery(`key/${seller}`)).rejects.toMatchObject(NOT_PROVEN)
-    })
-  })
-
   test.each([
     ['is answered BUSY', () => new BatonError('BUSY', 'its index is being built')],
     ['ends below its height', (body: Json) => ({ ...body, indexed: 0 })],

@@ -1,4 +1,5 @@
 /** Refusals at admission, after tries and calls whose answers were lost. */
+
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -8,11 +9,11 @@ import { withoutResult } from '@baton/shared/core/chain/state/first-block'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/index.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
+import { rejection } from '../../support/samples/rejection.ts'
 import { type LedgerNode, startLedgerNode } from '../api/ledger-node.ts'
 import { BOB } from '../ledger/ledger-network.ts'
 
 const PAY = { kind: 'pay', to: BOB, amount: 5 } as const
-const rejection = (why: string, details = {}) => new BatonError('TRANSACTION_REJECTED', why, { details })
 const QUOTA = rejection('QUOTA_EXCEEDED: until midnight')
 let node: LedgerNode
 
@@ -113,14 +114,17 @@ test.each([true, false])(
 )
 
 test('[HI4] a node that fails does not hide that another one knows the transaction as executed', async () => {
-  const { code, why } = withoutResult('id' as Hash, 7 as Height)
-  const urls = [await answering(new BatonError(code, why)), await answering('down')]
+  const { code, why, reason: details } = withoutResult('id' as Hash, 7 as Height)
+  const urls = [await answering(new BatonError(code, why, { details })), await answering('down')]
   await expect(clientOf(urls, 500).submit(await signed())).rejects.toMatchObject({ code, message: why })
 })
 
 test('[HI4] each node that has dropped the result is asked once', async () => {
-  const { code, why } = withoutResult('id' as Hash, 7 as Height)
-  const urls = [await answering(new BatonError(code, why)), await answering(new BatonError(code, why))]
+  const { code, why, reason: details } = withoutResult('id' as Hash, 7 as Height)
+  const urls = [
+    await answering(new BatonError(code, why, { details })),
+    await answering(new BatonError(code, why, { details })),
+  ]
   await expect(clientOf(urls).submit(await signed())).rejects.toMatchObject({ code, details: { attempts: 2 } })
 })
 

@@ -68,15 +68,11 @@ test('[API24, LE34] reads a block whose receipts have many values at the deepest
   expect(await take(clientOf([node], { retryForMs: 0 }).subscribe({ from: 1 }), 1)).toEqual([1])
 })
 
-test('[API24] passes nodes that lack the block or the route, and says so when none is left', async () => {
-  const old = await other((_, response) =>
-    response.writeHead(400).end(JSON.stringify({ error: 'BAD_REQUEST', message: '"stream" is not a height' })),
-  )
+test('[API24] passes nodes that lack the block, and says so when none is left', async () => {
   const [late, whole] = [await streamingNode({ tip: 9, first: 5 }), await streamingNode({ tip: 9 })]
-  expect(await take(clientOf([old, late, whole]).subscribe({ from: 4 }), 2)).toEqual([4, 5])
+  expect(await take(clientOf([late, whole]).subscribe({ from: 4 }), 2)).toEqual([4, 5])
   const first = (node: { url: string }) => clientOf([node], { retryForMs: Infinity }).subscribe({ from: 4 }).next()
   await expect(first(late)).rejects.toMatchObject({ code: 'NOT_FOUND', message: 'this node has no block at height 4' })
-  await expect(first(old)).rejects.toMatchObject({ code: 'PROTOCOL_VERSION' })
 })
 
 test('[API24] ends with an error when no node serves it in time', async () => {

@@ -5,7 +5,6 @@ import { decodeContent, encodeContent } from '@baton/shared/formats/log/content-
 import { ENTRY_KINDS, isIntactEntry, logEntryHash } from '@baton/shared/formats/log/entry-codec'
 import type { EntryContent } from '@baton/shared/formats/log/entry-content'
 import type { LogEntry } from '@baton/shared/formats/log/types'
-import { encodePeerAs } from '@baton/shared/wire/peer-codec'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
@@ -97,21 +96,14 @@ test('[GU3] an entry of one kind is never read as another', () => {
   expect(decodeContent('token', encodeContent(CONTENTS.barrier))).toMatchObject({ ok: false })
 })
 
-test('[SG11, PV2] a sign state with a chain id has stored bytes, and is sent to no node that cannot read it', () => {
+test('[SG11] a sign state with a chain id keeps its bytes', () => {
   const { state } = CONTENTS.signature as Extract<EntryContent, { kind: 'signature' }>
   const named = { kind: 'signature', state: { ...state, chain: 'b', former: [{ ...state, chain: 'a' }] } } as const
   expectGolden('sign-state-chains', { body: toHex(encodeContent(named)) })
   expect(decodeContent('signature', encodeContent(named))).toEqual({ ok: true, value: named })
-  const after = { index: 41 as LogIndex, hash: HASH_B }
-  const isSent = (version: number, content: EntryContent) => {
-    const entries = [{ ...entryOf(content), hash: HASH_A }]
-    return encodePeerAs(version, { t: 'append', token, after, entries, held: after.index }) !== null
-  }
-  expect([isSent(6, named), isSent(7, named), isSent(8, named)]).toEqual([false, false, true])
-  expect([isSent(6, CONTENTS.signature), isSent(7, CONTENTS.signature)]).toEqual([true, true])
 })
 
-test('[SG1] a sign state with the earlier steps of its round keeps its bytes, and goes to no node before 0.5.0', () => {
+test('[SG1] a sign state with the earlier steps of its round keeps its bytes', () => {
   const earlier = [{ step: 'prevote', content: HASH_B, date: Uint8Array.of(8, 2) }] as const
   const contents = [{}, { chain: 'b' }].map(
     (more) => ({ kind: 'signature', state: { ...CONTENTS.signature.state, ...more, earlier } }) as const,
@@ -119,10 +111,5 @@ test('[SG1] a sign state with the earlier steps of its round keeps its bytes, an
   expectGolden('sign-state-round', { bodies: contents.map((content) => toHex(encodeContent(content))) })
   for (const content of contents) {
     expect(decodeContent('signature', encodeContent(content))).toEqual({ ok: true, value: content })
-    const [after, entries] = [{ index: 41 as LogIndex, hash: HASH_B }, [{ ...entryOf(content), hash: HASH_A }]]
-    const sent = [8, 9].map((version) =>
-      encodePeerAs(version, { t: 'append', token, after, entries, held: after.index }),
-    )
-    expect(sent.map((frame) => frame !== null)).toEqual([false, true])
   }
 })

@@ -64,9 +64,9 @@ test('[PL1] an API counts as silent from the second probe on, and for ten minute
   expect([await after(4), await after(4), await after(588), await after(4)]).toEqual([[], ['other'], ['other'], []])
 })
 
-test('[PL1, RL5] over a relay, a standby does not blame its master, and a master that serves holds back a standby that would', async () => {
+test('[PL1, RL5] over a relay, no node blames the other, and a master still finds that its own API hangs', async () => {
   const [standby, master] = [await cutOff('following', 'relay:1'), await cutOff('leading', 'relay:1')]
-  expect([await standby.after(60), await master.after(60)]).toEqual([[], ['other']])
+  expect([await standby.after(60), await master.after(60)]).toEqual([[], []])
   master.way.hangs = true
   expect(await master.after(12)).toEqual(['own'])
 })

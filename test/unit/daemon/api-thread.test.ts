@@ -72,6 +72,7 @@ async function running(
     noteWork: ignore,
     blockDamaged: ignore,
     archived: ignore,
+    unknownName: ignore,
     load,
   }
   const apiThread = await startApiThread(settings, calls, failed.resolve)

@@ -22,6 +22,7 @@ import {
   OUTSIDER,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import { STATE } from '../adapters/control-link/authority-server.ts'
 
 const TOKEN = { generation: 0, epoch: 4 } as Token
@@ -35,7 +36,7 @@ function bridgeTo(reply: ControlReply | Promise<ControlReply>, more: Partial<Aut
   const ports = {
     genesis: GENESIS,
     credentials: { verify: async () => success(GRANT) },
-    shown: () => ({ credential: null, reshape: null }),
+    shown: () => ({ credential: null, reshape: null, memory: NO_MEMORY }),
     notices: () => [],
     onClusterNodes: async () => {},
     arbiterNode: null,
@@ -103,37 +104,25 @@ test("[RG9] the same applies to a barred node's verification; a refusal is logge
   expect(warned).toEqual([{ event: 'verified-refused', code: 'NOT_ELECTABLE' }])
 })
 
-test('[EL8, PV2] a control plane is asked for a switchover only if its version knows the message', async () => {
-  const { bridge, asked, warned } = bridgeTo({ ok: true, state: STATE })
-  const home = { token: TOKEN, id: 's-1', to: 'c1-a' as NodeId, why: 'c1 goes home to site x' }
-  bridge.onUp({ ...welcome, protocol: 3 })
-  await bridge.request({ t: 'switchover', ...home })
-  expect(asked).toEqual([])
-  expect(warned).toContainEqual({ event: 'switchover-refused', code: 'PROTOCOL_VERSION' })
-  bridge.onUp({ ...welcome, protocol: 4 })
-  await bridge.request({ t: 'switchover', ...home })
-  expect(asked).toEqual([{ t: 'switchover', ...home }])
-})
-
 const UNREACHABLE = { ok: false, code: 'UNREACHABLE', why: '', retryAfterMs: null, state: null } as const
 const welcome = { state: null, masters: OPAQUE_JWS, graceMs: 0, challenge: 'c' }
 
 test('[RG8] every session begins with a message that shows what this node holds', async () => {
-  let held = { credential: STATE.credential, reshape: OPAQUE_JWS } as const
+  let held = { credential: STATE.credential, reshape: OPAQUE_JWS, memory: NO_MEMORY } as const
   const { bridge, sent } = bridgeTo(UNREACHABLE, { shown: () => held })
-  bridge.onUp({ ...welcome, protocol: 3 })
+  bridge.onUp({ ...welcome, protocol: 6 })
   held = { ...held, reshape: 'b.c.d' as never }
-  bridge.onUp({ ...welcome, protocol: 3 })
+  bridge.onUp({ ...welcome, protocol: 6 })
   expect(sent).toEqual([
-    { t: 'shown', credential: STATE.credential, reshape: OPAQUE_JWS },
-    { t: 'shown', credential: STATE.credential, reshape: 'b.c.d' },
+    { t: 'shown', credential: STATE.credential, reshape: OPAQUE_JWS, memory: NO_MEMORY },
+    { t: 'shown', credential: STATE.credential, reshape: 'b.c.d', memory: NO_MEMORY },
   ])
 })
 
 test('[ID8] every session also begins with the notices that this node knows', () => {
   const notices = Array.from({ length: LIMITS.noticesPerFrame + 1 }, (_, at) => `a.b.${at}` as Jws)
   const { bridge, sent } = bridgeTo(UNREACHABLE, { notices: () => notices })
-  bridge.onUp({ ...welcome, protocol: 3 })
+  bridge.onUp({ ...welcome, protocol: 6 })
   const told = sent.flatMap((notice) => (notice.t === 'notices' ? [notice.notices] : []))
   expect(told.map(({ length }) => length)).toEqual([LIMITS.noticesPerFrame, 1])
   expect(told.flat()).toEqual(notices)
@@ -142,7 +131,7 @@ test('[ID8] every session also begins with the notices that this node knows', ()
 test('[ID8, RG8] revocations are sent before what the node shows, so that a restore completed by it knows them', () => {
   const notices = ['a.b.c' as Jws]
   const { bridge, sent } = bridgeTo(UNREACHABLE, { notices: () => notices })
-  bridge.onUp({ ...welcome, protocol: 3 })
+  bridge.onUp({ ...welcome, protocol: 6 })
   expect(sent.map(({ t }) => t)).toEqual(['notices', 'shown'])
   bridge.tellNotices(['d.e.f' as Jws])
   expect(sent.at(-1)).toEqual({ t: 'notices', notices: ['d.e.f'] })
@@ -163,7 +152,7 @@ test('[ID1] statements of the authority under an unknown key are accepted after 
   const { bridge, fed, warned } = bridgeTo(UNREACHABLE, { credentials, genesis })
   const masters = [STATE.credential]
   const table = await signStatement('masterTable', { network: NETWORK, version: 1, masters }, OUTSIDER.privateKey)
-  bridge.onUp({ ...welcome, masters: table, state: STATE, protocol: 3 })
+  bridge.onUp({ ...welcome, masters: table, state: STATE, protocol: 6 })
   await expect.poll(() => warned).toMatchObject([{ event: 'table-refused' }, { event: 'grant-refused' }])
   const grants = () => fed.filter(({ kind }) => kind === 'granted')
   expect(grants()).toEqual([])
@@ -263,7 +252,7 @@ test('[MJ1] with arbiter nodes, the control plane’s registry is ignored, but t
     { network: NETWORK, version: 1, masters: [] },
     AUTHORITY.privateKey,
   )
-  bridge.onUp({ state: STATE, masters, graceMs: 0, protocol: 3 })
+  bridge.onUp({ state: STATE, masters, graceMs: 0, protocol: 6 })
   bridge.onState(STATE)
   bridge.onSessionClosed('c1-b' as NodeId)
   bridge.onHeard({ report: 1, version: STATE.version, sentAt: 0 as never })
@@ -283,6 +272,6 @@ test('[ID8] a node remembers why the control plane refuses it, until it is accep
   bridge.onRefused('CERTIFICATE_REVOKED', 'host stolen')
   bridge.onDown('refused')
   expect(bridge.refusal).toEqual({ code: 'CERTIFICATE_REVOKED', why: 'host stolen' })
-  bridge.onUp({ state: null, masters: OPAQUE_JWS as never, graceMs: 0, protocol: 1 })
+  bridge.onUp({ state: null, masters: OPAQUE_JWS as never, graceMs: 0, protocol: 6 })
   expect(bridge.refusal).toBeNull()
 })

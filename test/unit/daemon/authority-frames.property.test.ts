@@ -24,6 +24,7 @@ import { refusal } from '../../../node-runtime/src/daemon/mastership/control-lin
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { NODE, OPAQUE_JWS, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import { mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import type { Host } from '../../support/world/host.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
@@ -82,7 +83,7 @@ async function told(frame: FromAuthority) {
     credentials: { verify, verifyAll: async () => success([]) } as unknown as Credentials,
     enqueue: (input) => inputs.push(input),
     cluster: 'c1' as ClusterId,
-    shown: () => ({ credential: null, reshape: null }),
+    shown: () => ({ credential: null, reshape: null, memory: NO_MEMORY }),
     relay: async () => null,
     relaysReshapes: () => false,
     log: { debug: note, info: note, warn: note, error: note } as unknown as AuthorityBridgePorts['log'],

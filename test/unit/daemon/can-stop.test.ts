@@ -25,7 +25,6 @@ function cluster() {
       state: () => world.host(name).state,
       clock: { now: () => clock.now() + wire.laterMs, wallNow: () => clock.wall() },
       notices: { trust: world.genesis },
-      links: () => ({ protocolOf: () => 8 }),
       refused,
       carried,
       send(to: NodeId, message: PeerMessage) {
@@ -82,7 +81,7 @@ test('[EL13] a turn ends with a new process of its node or after a minute, and n
   expect(await n1(true)).not.toMatch(/turn/)
 })
 
-test('[EL13] a master that is silent or too old to tell means no, and many looks cost one question', async () => {
+test('[EL13] a master that is silent or has no link means no, and many looks cost one question', async () => {
   const { wire, n2 } = cluster()
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
@@ -92,7 +91,7 @@ test('[EL13] a master that is silent or too old to tell means no, and many looks
   expect(await answers).toEqual(Array(2).fill('the master c1-n1 does not answer'))
   expect(wire.sent).toBe(1)
   wire.hasMessage = false
-  expect(await n2(true)).toMatch(/before 0\.4\.0/)
+  expect(await n2(true)).toBe('this node has no link with its master c1-n1')
 })
 
 test('[EL13] of two nodes that are told to stop together, one runs on until its wait is over', async () => {

@@ -41,8 +41,7 @@ const silent: Source = () => new Promise(() => {})
 const signed =
   (reply: ControlReply, change: Partial<Answer> = {}, by = AUTHORITY): Source =>
   async ({ statement, nonce }) => {
-    if (nonce === undefined) return reply
-    const answer = { statement, nonce, reply: JSON.stringify({ t: 'reply', request: nonce, ...reply }), ...change }
+    const answer = { statement, nonce: nonce!, reply: JSON.stringify({ t: 'reply', request: nonce, ...reply }), ...change }
     return { ...reply, signed: await signStatement('answer', answer, by.privateKey) }
   }
 
@@ -53,10 +52,10 @@ function overTheWire(message: PeerMessage): PeerMessage {
 }
 
 /** c1-a and a carrier for each entry of `sources`, whose name begins with that of its cluster. */
-function network(sources: Record<string, Source>, { protocol = 7, revoked = false } = {}) {
-  const seen = { carried: [] as string[], informed: [] as PeerMessage[], now: 0 }
+function network(sources: Record<string, Source>, { revoked = false } = {}) {
+  const seen = { carried: [] as string[], now: 0 }
   const certificate = { ...PAYLOADS.certificate, key: NODE.publicKey } as NodeCertificate
-  const claimant: LinkedPeer = { node: C1A, cluster: C1, certificate, protocol }
+  const claimant: LinkedPeer = { node: C1A, cluster: C1, certificate, protocol: 10 }
   const peers = Object.entries(sources).map(([name, source]) => {
     const [node, cluster] = [name as NodeId, name.slice(0, 2) as ClusterId]
     const carrier = new Carrier({
@@ -67,7 +66,6 @@ function network(sources: Record<string, Source>, { protocol = 7, revoked = fals
       send(_, message) {
         const arrived = overTheWire(message)
         if (arrived.t === 'relayReply') void relay.onReply(node, arrived)
-        else seen.informed.push(arrived)
         return true
       },
       carry(to, kind, request) {
@@ -75,7 +73,7 @@ function network(sources: Record<string, Source>, { protocol = 7, revoked = fals
         return source(request)
       },
     })
-    return { node, cluster, protocol, carrier }
+    return { node, cluster, carrier }
   })
   const relay: ClaimRelay = new ClaimRelay({
     trust: GENESIS,
@@ -117,17 +115,7 @@ test('[RG12] a silent carrier does not delay the answer of another one', async (
   expect(await network({ 'c1-b': silent, 'c2-a': silent, 'c3-a': signed(ALIVE) }).ask()).toEqual(ALIVE)
 })
 
-test('[RG12, PV2] of the nodes with an older protocol, only those of the cluster are asked, and only for claims', async () => {
-  const { ask, seen } = network({ 'c1-b': signed(ALIVE), 'c2-a': signed(PAUSED) }, { protocol: 6 })
-  expect([await ask(), await ask(RESHAPE)]).toEqual([ALIVE, null])
-  expect(seen.carried).toEqual(['c1-b: claim to c1'])
-})
 
-test('[RG12, PV2] under a control plane that signs no answers, a node of another cluster passes on the grant', async () => {
-  const { ask, seen } = network({ 'c2-a': plain(GRANTED) })
-  await ask()
-  expect(seen.informed).toEqual([{ t: 'inform', credentials: [STATE.credential] }])
-})
 
 test('[RG12] an attempt goes to eight nodes of other clusters, and always to the last one that has helped', async () => {
   const sources = Array.from({ length: 12 }, (_, n) => [`c2-n${n}`, n === 5 ? signed(ALIVE) : plain(UNREACHABLE)])

@@ -210,7 +210,7 @@ test('[LM7] `baton status` names the full disks, the next one, and those that ar
     ({ node, disk: { state, bytesPerDay, daysLeft } }) as never
   const [still, slow, fast] = [of('a', 'ok', 0, null), of('b', 'ok', GB, 90), of('c', 'fills', 11 * GB, 3.5)]
   expect(diskLines([still])).toEqual(['Disks: none grows.'])
-  expect(diskLines([still, slow, fast, of('d', 'full', 0, 0), { node: 'e' } as never])).toEqual([
+  expect(diskLines([still, slow, fast, of('d', 'full', 0, 0), of('e', 'unknown', null, null)])).toEqual([
     'Disks: full on d; c is full in 3 days at 11 GB a day, and no other sooner; the growth is not known on e.',
   ])
 })
@@ -250,11 +250,11 @@ test('[LM7, EL13] a node that has stopped for its disk can stop, and does not go
   expect([isStoppedAt(inTurn, TURN_MS - 1), isStoppedAt(inTurn, TURN_MS)]).toEqual([true, false])
 })
 
-test('[LM7] a peer is full if it says so, or if it is too old to say and this node is full', async () => {
-  const versions = { 'c1-old': 7, 'c1-new': 8, 'c2-new': 8 } as Record<string, number>
-  const names = Object.keys(versions)
-  const open = () => names.map((node) => ({ node, cluster: node.slice(0, 2) }))
-  const links = () => ({ open, protocolOf: (peer: string) => versions[peer] })
+test('[LM7] a peer is full if it says so, or if it has no link and this node is full', async () => {
+  const linked = ['c1-new', 'c2-new']
+  const names = ['c1-away', ...linked]
+  const open = () => linked.map((node) => ({ node, cluster: node.slice(0, 2) }))
+  const links = () => ({ open, isOpen: (peer: string) => linked.includes(peer) })
   const node = testNode({ config: { node: 'c1-own', cluster: 'c1' }, links })
   const disk = { isFull: false }
   const isFull = watchFullPeers(node, disk)
@@ -263,5 +263,5 @@ test('[LM7] a peer is full if it says so, or if it is too old to say and this no
   expect(full()).toEqual(['c1-new'])
   node.emit('linkClosed', 'c1-new' as never, '')
   disk.isFull = true
-  expect(full()).toEqual(['c1-own', 'c1-old'])
+  expect(full()).toEqual(['c1-own', 'c1-away'])
 })

@@ -13,7 +13,6 @@ import { NoticePlaces } from '@baton/shared/trust/notice-room'
 import { policyHash, rivalsOf } from '@baton/shared/trust/policy-changes'
 import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
-import { whyOld } from '../../../node-runtime/src/cli/owner/policy/old-programs.ts'
 import { storedNotices } from '../../../node-runtime/src/setup/config/stored-notices.ts'
 import { keepNotices } from '../../../node-runtime/src/setup/identity/known-notices.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
@@ -208,21 +207,6 @@ test('[ID8, PO1] a policy frees no token that is still valid, enters without a g
   expect(await refusal(await policyNumber(2, EXPIRY), EXPIRY, true)).toMatch(/another change came first/)
   expect(await refusal(await policyNumber(LIMITS.notices + 2, EXPIRY), EXPIRY)).toMatch(/the next one is 1/)
   expect(await refusal(await policyNumber(1, EXPIRY), EXPIRY, true)).toBeUndefined()
-})
-
-test('[ID8] no place is freed while a node may run an earlier version', () => {
-  const running = (version: string, ...peers: string[]) => {
-    const status = { version, peers: { programs: Object.fromEntries(peers.map((one) => [one, 1])) } }
-    return { node: 'a', answer: { status } as never, linked: null }
-  }
-  const closed = { node: 'b', answer: null, linked: { height: 1, token: null } }
-  expect(whyOld([running('0.5.0', '0.10.0', '1.0.0'), closed])).toBeNull()
-  expect(whyOld([running('0.4.0')])).toMatch(/runs version 0.4.0/)
-  expect(whyOld([running('0.5.0', 'unknown'), closed])).toMatch(/runs version unknown/)
-  expect(whyOld([running('0.5.0'), { ...closed, linked: null }])).toMatch(/version of b is unknown/)
-  // With --yes.
-  expect(whyOld([{ ...closed, linked: null }, running('0.5.0')], true)).toBeNull()
-  expect(whyOld([{ ...closed, linked: null }, running('0.4.0')], true)).toMatch(/runs version 0.4.0/)
 })
 
 test('[ID8] a store that has freed places and taken a revocation differs from one that has missed both', () => {

@@ -11,11 +11,10 @@ import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-f
 import { SharedKey } from '../../../node-runtime/src/daemon/engines/shared-key.ts'
 
 const [OWN, OTHER] = ['c1', 'c2'] as unknown as [ClusterId, ClusterId]
-const [A, B, FOREIGN, OLD] = ['c1-a', 'c1-b', 'c2-a', 'c1-old'] as unknown as [NodeId, NodeId, NodeId, NodeId]
+const [A, B, FOREIGN] = ['c1-a', 'c1-b', 'c2-a'] as unknown as [NodeId, NodeId, NodeId]
 const LINKS = [
-  { node: A, cluster: OWN, protocol: 6 },
-  { node: OLD, cluster: OWN, protocol: 5 },
-  { node: FOREIGN, cluster: OTHER, protocol: 6 },
+  { node: A, cluster: OWN },
+  { node: FOREIGN, cluster: OTHER },
 ] as unknown as readonly LinkedPeer[]
 
 let folder: string

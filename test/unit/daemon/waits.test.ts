@@ -179,6 +179,7 @@ test('[PV2] a report with a wait of a later version still counts', () => {
     stalled: false,
     durableIndex: 1,
     height: 1,
+    policy: 0,
     ...heard,
   }
   const waits = { kind: 'logs', on: ['c1-n2'], away: [], arbiter: true, recovery: 'signer' }

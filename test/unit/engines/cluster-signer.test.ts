@@ -68,7 +68,6 @@ class Master {
       isStalled: () => false,
       chain: () => this.readChain(),
       committed: async () => {},
-      protocolOf: () => null,
       now: () => 0 as Instant,
       log: { warn: (fields) => void this.warnings.push(fields) },
     })

@@ -2,41 +2,30 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
-import type { NodeState } from '@baton/shared/core/node/state'
 import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, onTestFinished, test } from 'vitest'
 import { missingEngine } from '../../../node-runtime/src/daemon/engines/engine.ts'
 import { EngineNodes } from '../../../node-runtime/src/daemon/engines/engine-nodes.ts'
 import { PeerEngines } from '../../../node-runtime/src/daemon/engines/peer-engines.ts'
 
-const [A, B, OLD, FOREIGN] = ['a', 'b', 'old', 'foreign'] as [NodeId, NodeId, NodeId, NodeId]
+const [A, B, FOREIGN] = ['a', 'b', 'foreign'] as [NodeId, NodeId, NodeId]
 const READY = { kind: 'exec', problem: null, chain: null }
 const MISSING = { kind: 'missing', problem: 'none', chain: null }
 
-/** A node without an engine. Its master is of 0.2.0. */
+/** A node without an engine. */
 function node() {
   const folder = mkdtempSync(join(tmpdir(), 'baton-engines-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const world = { now: 0, signed: 7, left: [] as NodeId[], refused: [] as string[], stuck: null as string | null }
+  const world = { now: 0, left: [] as NodeId[], refused: [] as string[], stuck: null as string | null }
   const open = () =>
     new EngineNodes(folder, (why) => {
       world.stuck = why
     })
   const nodes = open()
-  const link = (name: NodeId) => ({
-    node: name,
-    cluster: name === FOREIGN ? 'c2' : 'c1',
-    protocol: name === OLD ? 6 : 7,
-  })
-  const signatures = () => [{ index: 1, state: { last: { height: world.signed } } }]
+  const link = (name: NodeId) => ({ node: name, cluster: name === FOREIGN ? 'c2' : 'c1' })
   const peers = new PeerEngines({
     cluster: 'c1' as ClusterId,
-    state: () =>
-      ({
-        election: { own: { node: OLD }, peers: new Map() },
-        log: { signatures: signatures() },
-      }) as unknown as NodeState,
-    linked: () => [A, B, OLD, FOREIGN].map(link) as LinkedPeer[],
+    linked: () => [A, B, FOREIGN].map(link) as LinkedPeer[],
     send: () => {},
     own: () => undefined,
     heard: (from, hasEngine) => nodes.heard(from, hasEngine, (other) => world.left.includes(other)),
@@ -81,16 +70,6 @@ test('[SG7] a node that has left is forgotten only when another one has the engi
   expect(afterRestart()).toContain('unlike that of a.')
   hears(B, READY)
   expect(afterRestart()).toContain('unlike that of b.')
-})
-
-test('[SG7] an older master has an engine if its cluster signs on, and not for an old signature', () => {
-  const { world, peers, afterRestart } = node()
-  peers.look()
-  peers.look()
-  expect(afterRestart()).toBeNull()
-  world.signed += 1
-  peers.look()
-  expect(afterRestart()).toContain('unlike that of old.')
 })
 
 test('[SG7] another cluster, or a report that cannot be read, changes nothing', () => {

@@ -43,7 +43,7 @@ test.each([
   ['jailed', 'that comes before all else', [behind(MASTER), inStep(STANDBY, { membership: 'jailed', missedInRow: 9 })]],
   ['out-of-set', 'a chain without jail', [inStep(MASTER, { membership: 'out', missedInRow: 1 })]],
   ['unknown', 'the master is silent, and the standby behind', [behind(STANDBY)]],
-  ['unknown', 'an older master tells no more than that it is ready', [older(MASTER)]],
+  ['unknown', 'the master tells no more than that it is ready', [older(MASTER)]],
   ['takes-part', 'the probe of the master succeeds', [exec(MASTER, null), exec(STANDBY, 'no')]],
   ['held-back', 'the fence of the master fails', [exec(MASTER, 'fence has failed'), exec(STANDBY, null)]],
   ['unknown', 'only the probe of a standby succeeds', [exec(STANDBY, null)]],

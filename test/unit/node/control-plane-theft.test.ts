@@ -216,13 +216,14 @@ test('[ID4, RG8] two grants with the same token stop every node of the cluster t
   for (const host of world.nodesOf(C1)) expect(wroteUnder(host, 2)).toEqual([])
 })
 
-test('[ID4, RG4] a view that removes a node from the sync set is ignored when its master has not signed that', () => {
+test('[ID4, RG4] a view that removes a node from the sync set is ignored when its master has not signed that, whatever its `reshape`', () => {
   const world = clusterOfThree()
   const host = world.host(N(1))
   const view = host.state.election.view!
   const version = (view.version + 1) as Version
   host.feed({ kind: 'view', view: { ...view, version, syncSet: [host.node] } })
   host.feed({ kind: 'view', view: { ...view, version, syncSet: [host.node], reshape: null } })
+  host.feed({ kind: 'view', view: { ...view, version, syncSet: [host.node], reshape: undefined as never } })
   world.run(50)
   expect(syncSetOf(world, C1)).toEqual([N(1), N(2)])
   expect(eventsOf(host, 'sync-set-unproven').length).toBeGreaterThan(0)

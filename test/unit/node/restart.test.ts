@@ -6,10 +6,13 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import { noWitnesses } from '@baton/shared/core/node/peers/act-questions'
 import { runRestart } from '@baton/shared/core/node/restart/machine'
+import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { Restart, RestartInput } from '@baton/shared/core/node/restart/types'
 import { isCurrent, isLeading } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { describe, expect, test } from 'vitest'
+import { OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 import { describeWorld } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -51,13 +54,13 @@ test('[RG2] each input leads each phase only to the phase in the table', () => {
     asking: { kind: 'asking' },
     attaching: { kind: 'attaching' },
     copying: { kind: 'copying', token },
-    reading: { kind: 'reading', unguarded: false, toldAt },
+    reading: { kind: 'reading', toldAt },
     checking: { kind: 'checking', witnesses: noWitnesses(toldAt), toldAt },
     executing: { kind: 'executing', height: 0 as Height, answered: new Set(), toldAt },
     current: { kind: 'current' },
   }
   const inputs: readonly RestartInput[] = [
-    { kind: 'return', required: { ...world.host(N1).disk.required!, token }, unguarded: false },
+    { kind: 'return', required: { ...world.host(N1).disk.required!, token } },
     { kind: 'led' },
     { kind: 'deposed' },
     { kind: 'heartbeat', from: N1 },
@@ -183,7 +186,7 @@ describe('a restarted master', () => {
     expect(world.authorities.get(world.host(N1).cluster)!.grants.slice(1)).toMatchObject([{ recovering: false }])
   })
 
-  test('[RG2 PV2] goes on without a log, and says so, when an arbiter before 0.3.0 answers recover with a clean grant', () => {
+  test('[RG2] leads after no timeout without a log, also when its arbiter answers recover with a clean grant', () => {
     const world = oneCluster(2)
     const authority = world.authorities.get(world.host(N1).cluster)!
     const decide = authority.input.bind(authority)
@@ -193,13 +196,41 @@ describe('a restarted master', () => {
     }
     world.kill(N2)
     const master = restart(world, N1)
+    expect(world.run(10 * patienceMs(world.genesis.clusters[0]!.policy), () => isLeading(master.state))).toBe(false)
+    expect(authority.grants[1]).toMatchObject({ node: N1, recovering: false })
+    world.start(N2)
     expect(leadsSoon(world, master)).toBe(true)
-    const [_, grant, ...more] = authority.grants
-    expect([grant?.recovering, more]).toEqual([false, []])
-    expect(world.now - grant!.at).toBeGreaterThanOrEqual(patienceMs(world.genesis.clusters[0]!.policy))
-    expect(eventsOf(master, 'recovery-fallback')).toMatchObject([{ missing: [N2] }])
-    submitsUntilAcknowledged(world, 1)
   })
+
+  test('[RG2] leads only when the other clusters have answered what they have seen of it', () => {
+    let isMute = true
+    const world = worldToRecover({ nodes: 2, tamper: (_, __, sent) => (isMute && sent.t === 'acts' ? null : sent) })
+    for (const host of world.hosts.values()) host.traitor = host.cluster !== 'c1'
+    const master = restart(world, N1)
+    restart(world, N2)
+    expect(world.run(10 * patienceMs(world.genesis.clusters[0]!.policy), () => isLeading(master.state))).toBe(false)
+    expect(master.state.restart.phase.kind).toBe('checking')
+    isMute = false
+    expect(leadsSoon(world, master)).toBe(true)
+  })
+})
+
+test('[RG13] a kept view without `overruled` and `quarantine` is loaded, shown and accepted', () => {
+  const world = oneCluster()
+  const { overruled: _, quarantine: __, ...view } = world.host(N3).disk.view!
+  world.cutEdgeAndCarriers(N3)
+  const { state } = restart(world, N3, ({ disk }) => Object.assign(disk, { view }))
+  const shown = { ...shownBy(state), credential: null, reshape: null }
+  expect(shown.memory.view).toEqual(view)
+  const members = view.members.map((one) => ({ ...one, certificate: OPAQUE_JWS }))
+  const memory = { ...shown.memory, view: { ...view, members } }
+  expect(parseToAuthority(JSON.stringify({ ...shown, memory }))).toMatchObject({
+    ok: true,
+    value: { memory: { view: memory.view } },
+  })
+  world.mendEdge(N3)
+  operate(world, 'c1', { act: 'evict', id: 'o-1', node: N3 })
+  expect(world.run(5_000, () => world.host(N3).disk.view?.quarantine?.length === 1)).toBe(true)
 })
 
 describe('the list of nodes on disk', () => {

@@ -50,6 +50,7 @@ const REPORT = {
   height: 4,
   heardMasterMs: 12,
   heardSyncSetMs: null,
+  policy: 0,
 } as const
 const HEARING = {
   listeningMs: 900,

@@ -21,6 +21,7 @@ import type { z } from 'zod'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { C1, C1A, NETWORK, OPAQUE_JWS, SITE_X } from '../../support/samples/fixed-network.ts'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }
 const state: RegistryView = {
@@ -44,9 +45,16 @@ const state: RegistryView = {
     },
   ],
   lastClean: null,
+  overruled: null,
   bars: [],
+  quarantine: [],
   orders: [],
   pause: null,
+  errors: [],
+  failures: [],
+  switchover: null,
+  holds: [],
+  reshape: null,
   frozen: null,
   credential: { grant: OPAQUE_JWS, certificate: OPAQUE_JWS },
 }
@@ -103,12 +111,13 @@ const TO: readonly ToAuthority[] = [
     height: 8,
     heardMasterMs: 12,
     heardSyncSetMs: null,
+    policy: 0,
   },
   { t: 'claim', request: 1, claim: OPAQUE_JWS },
   { t: 'reshape', request: 2, reshape: OPAQUE_JWS },
   { t: 'confirm', request: 3, token },
-  { t: 'shown', credential: { grant: OPAQUE_JWS, certificate: OPAQUE_JWS }, reshape: OPAQUE_JWS },
-  { t: 'shown', credential: null, reshape: null },
+  { t: 'shown', credential: { grant: OPAQUE_JWS, certificate: OPAQUE_JWS }, reshape: OPAQUE_JWS, memory: NO_MEMORY },
+  { t: 'shown', credential: null, reshape: null, memory: NO_MEMORY },
   { t: 'results', report: OPAQUE_JWS },
   { t: 'findings', findings: OPAQUE_JWS },
   { t: 'getMasters' },
@@ -134,6 +143,12 @@ test.each(FROM)('accepts $t from the authority', (message) => {
 
 test.each(TO)('accepts $t from a node', (message) => {
   expect(parseToAuthority(JSON.stringify(message))).toEqual({ ok: true, value: message })
+})
+
+test('[ID4] a view without `reshape` is refused', () => {
+  const { reshape: _, ...without } = state
+  expect(parseFromAuthority(JSON.stringify({ t: 'state', state }))).toMatchObject({ ok: true })
+  expect(parseFromAuthority(JSON.stringify({ t: 'state', state: without }))).toMatchObject({ code: 'PEER_MALFORMED' })
 })
 
 describe.each([

@@ -15,7 +15,7 @@ const filled = (length: number, byte: number) => new Uint8Array(length).fill(byt
 const quickHost = () => ({ readsMs: 0, saysMs: 0 })
 
 /** Two ends over a wire whose queue has no limit, like the buffer of a socket. */
-function linked(bytesPerMs: number, delayMs = 15, tellsLateness = true) {
+function linked(bytesPerMs: number, delayMs = 15) {
   const hosts = { sender: quickHost(), receiver: quickHost() }
   const schedule = new Schedule()
   const wire = { bytesPerMs, written: 0 }
@@ -27,7 +27,6 @@ function linked(bytesPerMs: number, delayMs = 15, tellsLateness = true) {
       now: () => schedule.now,
       progressMs: 50,
       lateMs: () => hosts[own].saysMs,
-      tellsLateness,
       write(packet) {
         wire.written += packet.length
         freeAt = Math.max(freeAt, schedule.now) + packet.length / wire.bytesPerMs
@@ -129,14 +128,6 @@ test('[FL1] a peer that pretends to be slow lengthens the queue by four heartbea
   hosts.receiver.saysMs = 0
   run(2_000)
   expect(timeOf(filled(51, 3), URGENT)).toBeLessThan(150)
-})
-
-test('[PV2] on a link of version 7, a slow host sends plain receipts, and takes no others', () => {
-  const { sender, hosts, timeOf } = linked(250, 15, false)
-  hosts.receiver.saysMs = 100
-  timeOf(filled(100_000, 1), CHAIN)
-  sender.send(filled(10_000, 2), CHAIN)
-  expect(sender.receive(Uint8Array.of(0b1_0000, 1))).toBe(false)
 })
 
 test('[FL4] a link remembers the window of its last use beside small frames, until it has narrowed', () => {

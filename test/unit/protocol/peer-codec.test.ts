@@ -36,32 +36,32 @@ test.each([10])('[PV2] the frames of version %i match the stored ones, and are d
   expectGolden(`peer-frames-${version}`, Object.fromEntries(frames))
 })
 
-test('[API32, PV2] the reason of a refusal travels as fields, and with a released node in its sentence', () => {
-  const through = (version: number, why: string, reason: object) => {
+test('[PV2] the token that a node of 0.6.0 may name in `delivery` is skipped', () => {
+  const frame = Buffer.from('84183c816463312d62820003f5', 'hex')
+  expect(decodePeer(frame, 10)).toEqual({ ok: true, message: PEER_SAMPLES.delivery })
+})
+
+test('[API32] the reason of a refusal travels as fields', () => {
+  const through = (why: string, reason: object) => {
     const outcome = { ok: false, code: 'TRANSACTION_REJECTED', why, reason, master: null } as const
-    const decoded = decodePeer(encodePeerAs(version, { t: 'submitResult', request: 1, outcome })!, version)
-    expect(decoded).toEqual({ ok: true, message: { t: 'submitResult', request: 1, outcome } })
+    const message = { t: 'submitResult', request: 1, outcome } as const
+    expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
   }
-  through(10, 'EXPIRED: action 1: a key (at height 3)', {})
-  through(10, 'any words', { refusal: 'EXPIRED', action: 2, height: 7, mayBeExecuted: true, lacksResult: true })
+  through('EXPIRED: action 1: a key (at height 3)', {})
+  through('any words', { refusal: 'EXPIRED', action: 2, height: 7, mayBeExecuted: true, lacksResult: true })
   // A module may begin its sentence with the text of a user.
   const { rest: _, ...ofUser } = readRefusal(`TAKEN: action ${'9'.repeat(20)}: is taken`)
-  through(10, 'any words', ofUser)
-  through(9, 'VERSION_CONFLICT: action 2: a key (at height 3)', { refusal: 'VERSION_CONFLICT', action: 2, height: 7 })
-  through(9, 'id was executed at height 1, and this node does not have the result', { lacksResult: true, height: 7 })
+  through('any words', ofUser)
 })
 
-test('[RT6, PV2] the id of an archive is not sent to a released node', () => {
+test('[RT6] `keeping` carries the id of an archive', () => {
   const message = { ...PEER_SAMPLES.keeping, archive: PEER_SAMPLES.hello.genesis }
-  const through = (version: number) => decodePeer(encodePeerAs(version, message)!, version)
-  expect(through(10)).toEqual({ ok: true, message })
-  for (const version of [8, 9]) expect(through(version)).toEqual({ ok: true, message: PEER_SAMPLES.keeping })
+  expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
 })
 
-test('[PV2] a message of a newer version is malformed in an older one', () => {
-  const frame = encodePeer(PEER_SAMPLES.wantActs)
-  expect(decodePeer(frame, 5)).toMatchObject(MALFORMED)
-  expect(() => decodePeer(frame, PEER_PROTOCOL.max + 1)).toThrow('was never agreed')
+test('[PV2] no frame is read in a version that this program does not speak', () => {
+  for (const version of [PEER_PROTOCOL.min - 1, PEER_PROTOCOL.max + 1])
+    expect(() => decodePeer(encodePeer(PEER_SAMPLES.wantActs), version)).toThrow('was never agreed')
 })
 
 test('[PV2] a message that an older version lacks is neither sent nor accepted in it, and all still older versions lack it too', () => {

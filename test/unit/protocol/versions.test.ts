@@ -1,4 +1,4 @@
-import { agreedVersion, disagreement } from '@baton/shared/wire/versions'
+import { agreedVersion, disagreement, WAY_TO_UPGRADE } from '@baton/shared/wire/versions'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
@@ -28,8 +28,8 @@ test('[PV1] a mismatch names both sides and the one to upgrade', () => {
   const authority = { who: 'the authority', min: 3, max: 3 }
   const why =
     'this node speaks version 1 to 2 of the control protocol, the authority speaks version 3: upgrade this node'
-  expect(disagreement('control', node, authority)).toBe(why)
+  expect(disagreement('control', node, authority)).toBe(`${why}. ${WAY_TO_UPGRADE}`)
   expect(disagreement('control', authority, node)).toMatch(
-    /^the authority speaks version 3 of the control protocol, .*: upgrade this node$/,
+    /^the authority speaks version 3 of the control protocol, .*: upgrade this node\. .* stop all nodes first$/,
   )
 })

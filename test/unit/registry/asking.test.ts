@@ -122,11 +122,14 @@ test('[RG3] a master that answers as stalled is replaced', () => {
 })
 
 test.each([
-  ['the master is of an older version', (cluster: RegistryUnderTest) => cluster.report(A)],
-  ['an older node hears the master', (cluster: RegistryUnderTest) => cluster.report(C, { heardMasterMs: 0 })],
+  ['the master has named no round trip', (cluster: RegistryUnderTest) => cluster.report(A)],
+  [
+    'a node without a round trip hears the master',
+    (cluster: RegistryUnderTest) => cluster.report(C, { heardMasterMs: 0 }),
+  ],
   ['the master has no session', (cluster: RegistryUnderTest) => cluster.close(A)],
   ['the master has not reported in its new session', (cluster: RegistryUnderTest) => cluster.register(A)],
-])('[RG3, PV2] a master gets the whole masterTtl when %s', (_, change) => {
+])('[RG3] a master gets the whole masterTtl when %s', (_, change) => {
   const cluster = askable()
   cluster.report(A, NEAR)
   change(cluster)

@@ -40,6 +40,7 @@ import type { OrderView } from '@baton/shared/formats/registry-view'
 import type { Claim, ClaimEvidence, Grant, Reshape, Resignation } from '@baton/shared/formats/statements/types'
 import { expect } from 'vitest'
 import { ARBITER_KEYS } from '../../support/samples/arbiter-nodes.ts'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 
 export const NETWORK = 'testnet' as NetworkId
 export const CLUSTER = 'c1' as ClusterId
@@ -138,6 +139,7 @@ export class RegistryUnderTest {
       height: 1,
       heardMasterMs: null,
       heardSyncSetMs: null,
+      policy: 0,
       ...overrides,
     }
     return this.send({ kind: 'report', node, session: this.session(node), report })
@@ -214,7 +216,14 @@ export class RegistryUnderTest {
   shows(node: NodeId, grant: StoredGrant | null, reshape: Partial<Reshape> | null = null): RegistryStep {
     const shownGrant = grant === null ? null : grantOf(grant)
     const shownReshape = reshape === null || grant === null ? null : reshapeOf(grant, reshape)
-    return this.send({ kind: 'shown', node, session: this.session(node), grant: shownGrant, reshape: shownReshape })
+    return this.send({
+      kind: 'shown',
+      node,
+      session: this.session(node),
+      grant: shownGrant,
+      reshape: shownReshape,
+      memory: NO_MEMORY,
+    })
   }
 
   /** The storage is put back to an earlier state, and the authority starts with that older registry. */

@@ -20,16 +20,6 @@ test('[RG2, EL5] the founder’s grant repeats the challenge of the session that
   expect(cluster.registry.lastGrant.nonce).toBe(`challenge-${cluster.session(A)}`)
 })
 
-test('[RG8] the founder gets epoch 2 only after a report, which follows the grants that it shows', () => {
-  const cluster = new RegistryUnderTest()
-  cluster.create()
-  cluster.register(A)
-  expect(cluster.claim(A, { kind: 'own' })).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
-  cluster.report(A)
-  cluster.restart()
-  expect(cluster.claim(A, { kind: 'own' })).toMatchObject({ ok: true })
-  expect(cluster.registry.epoch).toBe(2)
-})
 
 test('[RG2] refuses requests before the founding', () => {
   const cluster = new RegistryUnderTest()

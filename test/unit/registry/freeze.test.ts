@@ -1,5 +1,6 @@
 import type { ClusterId, Epoch, LogIndex, UnixMs, Version } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import {
   A,
   B,
@@ -87,10 +88,18 @@ describe('a registry is frozen by', () => {
     const foreign = { ...grantOf({ ...first, ...token(9) }), cluster: 'c2' as ClusterId }
     cluster.send({ kind: 'directoryKnows', grant: foreign })
     const session = cluster.session(C)
-    expect(cluster.send({ kind: 'shown', node: C, session, grant: foreign, reshape: null }).rejected?.code).toBe(
-      'STATEMENT_INVALID',
-    )
-    const late = cluster.send({ kind: 'shown', node: C, session: 'older', grant: null, reshape: null })
+    expect(
+      cluster.send({ kind: 'shown', node: C, session, grant: foreign, reshape: null, memory: NO_MEMORY }).rejected
+        ?.code,
+    ).toBe('STATEMENT_INVALID')
+    const late = cluster.send({
+      kind: 'shown',
+      node: C,
+      session: 'older',
+      grant: null,
+      reshape: null,
+      memory: NO_MEMORY,
+    })
     expect(late.rejected?.code).toBe('PEER_UNEXPECTED')
     expect(cluster.registry.frozen).toBeNull()
   })
@@ -139,7 +148,7 @@ describe('a frozen registry', () => {
     cluster.create()
     cluster.register(B)
     const report = { report: 1, token: token(5), role: 'follower', stalled: false, height: 9 } as const
-    const heard = { heardMasterMs: null, heardSyncSetMs: null, durableIndex: 7 as LogIndex }
+    const heard = { heardMasterMs: null, heardSyncSetMs: null, policy: 0, durableIndex: 7 as LogIndex }
     cluster.send({ kind: 'report', node: B, session: cluster.session(B), report: { ...report, ...heard } })
     expect(cluster.state.registry).toMatchObject({ status: 'unfounded', frozen: expect.stringContaining(B) })
     expect(cluster.register(A).write.some(({ kind }) => kind === 'grant')).toBe(false)
@@ -152,7 +161,7 @@ test('[RG8] a reshape counts only when it names this cluster', () => {
   const { lastGrant } = cluster.registry
   const reshape = { ...reshapeOf(lastGrant, { version: 99 as Version }), network: 'othernet' as typeof NETWORK }
   const session = cluster.session(A)
-  const step = cluster.send({ kind: 'shown', node: A, session, grant: grantOf(lastGrant), reshape })
+  const step = cluster.send({ kind: 'shown', node: A, session, grant: grantOf(lastGrant), reshape, memory: NO_MEMORY })
   expect(step.rejected?.code).toBe('STATEMENT_INVALID')
   expect(cluster.registry).toMatchObject({ cluster: CLUSTER, frozen: null })
 })

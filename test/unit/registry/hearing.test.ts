@@ -98,6 +98,7 @@ test('[RG3] ignores a report from a superseded session', () => {
     height: 1,
     heardMasterMs: null,
     heardSyncSetMs: null,
+    policy: 0,
   } as const
   const late = cluster.send({ kind: 'report', node: A, session, report: { ...report, durableIndex: 10 as LogIndex } })
   expect(late.rejected?.code).toBe('PEER_UNEXPECTED')
@@ -107,6 +108,6 @@ test('[RG3] the newest session of a node wins, and the older one is closed', () 
   const cluster = foundedCluster()
   const older = cluster.session(B)
   const opened = cluster.send({ kind: 'sessionOpened', node: B, session: 'newer' })
-  expect(opened.send).toEqual([{ kind: 'closeSession', session: older, why: 'superseded' }])
+  expect(opened.send).toEqual([{ kind: 'closeSession', session: older }])
   expect(cluster.close(B).send).toEqual([{ kind: 'sessionClosed', node: B }])
 })

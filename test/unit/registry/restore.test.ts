@@ -1,6 +1,7 @@
 import type { LogIndex, NodeId, Version } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import { A, B, C, foundedCluster, grantOf, RegistryUnderTest, token } from './fixture.ts'
 import { restored } from './restored.ts'
 
@@ -11,7 +12,7 @@ describe('a raised generation', () => {
   test('[RG8] makes the restored state void: every node must show its state again, and nothing is granted before', () => {
     const cluster = foundedCluster()
     cluster.operator({ act: 'freeze' })
-    const sessions = [A, B, C].map((node) => ({ kind: 'closeSession', session: cluster.session(node), why: 'restore' }))
+    const sessions = [A, B, C].map((node) => ({ kind: 'wantShown', session: cluster.session(node), offer: null }))
     cluster.raise(1)
     expect(cluster.last?.send).toEqual(expect.arrayContaining(sessions))
     expect(cluster.last?.events).toMatchObject([{ event: 'generation-raised', who: 'ann' }])
@@ -258,6 +259,7 @@ describe('the state shown by nodes', () => {
       session: cluster.session(A),
       grant: grantOf(lastGrant),
       reshape: reshape as never,
+      memory: NO_MEMORY,
     })
     expect(cluster.claim(A, OWN)).toMatchObject({ code: 'CLUSTER_FROZEN', why: expect.stringContaining('reshape') })
     cluster.shows(B, granted)

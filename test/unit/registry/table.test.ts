@@ -2,6 +2,7 @@ import type { Jws, LogIndex, Ms, UnixMs } from '@baton/shared/base/ids'
 import { TRANSITIONS } from '@baton/shared/core/mastership/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { expect, test } from 'vitest'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import {
   A,
   B,
@@ -44,6 +45,7 @@ const INPUTS: { readonly [Name in RegistryInput['kind']]: Extract<RegistryInput,
       height: 0,
       heardMasterMs: null,
       heardSyncSetMs: null,
+      policy: 0,
     },
   },
   claim: { kind: 'claim', from: REQUEST, claim: reference.claimOf(B, { kind: 'refused' }), resignation: null },
@@ -70,7 +72,7 @@ const INPUTS: { readonly [Name in RegistryInput['kind']]: Extract<RegistryInput,
   tally: { kind: 'tally', node: A, token: token(1), counts: { equivocation: 1 }, score: 1, threshold: 3, forMs: 1_000 },
   order: { kind: 'order', id: 'o-1', node: D, cause: 'threshold', why: 'too many errors' },
   operator: { kind: 'operator', from: REQUEST, by: 'ann', why: 'a test', action: { act: 'allow-data-loss', node: D } },
-  shown: { kind: 'shown', node: B, session: 's', grant: null, reshape: null },
+  shown: { kind: 'shown', node: B, session: 's', grant: null, reshape: null, memory: NO_MEMORY },
   directoryKnows: {
     kind: 'directoryKnows',
     grant: { network: NETWORK, cluster: CLUSTER, ...reference.registry.lastGrant },

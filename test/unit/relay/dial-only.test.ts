@@ -3,8 +3,6 @@ import { linksProxy } from '../../../node-runtime/src/daemon/links/relay/node/li
 import { companyProxy } from '../../support/connections/company-proxy.ts'
 import { certifyNode, knows, NOWHERE, openNode, openRelay, wayOf } from './relayed.ts'
 
-const BEFORE = { min: 5, max: 6 }
-
 test.each([
   ['c1-a', 'c2-a'],
   ['c2-a', 'c1-a'],
@@ -47,13 +45,6 @@ test('[RL1] a node that has stopped to only dial is dialed again, although the c
   knows(b, a, a.address())
   knows(a, b, b.address(), { dialOnly: true })
   await expect.poll(() => wayOf(a)).toBe('direct')
-})
-
-test('[RL1, PV1] an older program dials a node that only dials, if it gets through', async () => {
-  const [a, b] = [await openNode('c1-a', { protocol: BEFORE }), await openNode('c2-a', { dialOnly: true })]
-  knows(b, a, NOWHERE)
-  knows(a, b, b.address())
-  await expect.poll(() => b.links.protocolOf(a.id)).toBe(BEFORE.max)
 })
 
 test('[RL1, ID9] the twin of a node that only dials is refused', async () => {

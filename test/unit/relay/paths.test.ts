@@ -174,18 +174,12 @@ test('[RL6, EL1] beyond a cut, a probe finds a process that has ended, and takes
 test('[RL5, ID9] a request that was held back behind a later one is dropped; one that was not announced is a twin', async () => {
   const { tls } = await certifyNode('c1-a')
   const b = await openNode('c1-b', { answerMs: HANDSHAKE_MS })
-  const said = (number: number) => ({ 'x-baton-instance': 'one here', 'x-baton-attempt': `series ${number}` })
-  const headers = { ...said(5), 'x-baton-protocol': `${PEER_PROTOCOL.min}-${PEER_PROTOCOL.max}` }
+  const said = { 'x-baton-instance': 'one here', 'x-baton-attempt': 'series 5' }
+  const headers = { ...said, 'x-baton-protocol': `${PEER_PROTOCOL.min}-${PEER_PROTOCOL.max}` }
   const link = new WebSocket(`wss://${b.address()}/peer`, { ...tls, rejectUnauthorized: false, headers })
   onTestFinished(() => link.terminate())
   await once(link, 'open')
-  const request = (number: number) =>
-    UPGRADE.replace(
-      '\r\n',
-      `\r\n${Object.entries(said(number))
-        .map(([name, value]) => `${name}: ${value}\r\n`)
-        .join('')}`,
-    )
+  const request = (number: number) => UPGRADE.replace('\r\n', `\r\nx-baton-attempt: series ${number}\r\n`)
   expect(await knock(b.links.port(), tls, request(4))).toBe('')
   expect(b.refused).toEqual([])
   expect(await knock(b.links.port(), tls, request(6))).toContain('identity-in-use')

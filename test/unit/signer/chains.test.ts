@@ -24,7 +24,6 @@ class Validator {
   /** SG3: the first signature needs an order. */
   order: SignedUpTo | null = { place: at(0), at: NOW }
   inFile: SignPlace | null = null
-  unread = { older: [] as string[], away: [] as string[] }
   /** The last block with a vote of the validator, in whichever chain. */
   signedInChain = 0
   #gate = this.#newGate()
@@ -44,11 +43,11 @@ class Validator {
     return signStateOf(this.world.masterOf('c1')!.state)
   }
 
-  /** Why a prevote for this block is refused, or null. */
-  ask(chain: string, height: number, block = 'x'): string | null {
+  /** Why a prevote for this block is refused, or null. @param chain null: leaves a sign state as it may be stored, without a chain id */
+  ask(chain: string | null, height: number, block = 'x'): string | null {
     const hash = sha256(Buffer.from(`${chain} ${height} ${block}`))
     const work = this.#gate.answer({
-      chain,
+      ...(chain !== null && { chain }),
       height,
       round: 0,
       step: 'prevote',
@@ -101,7 +100,6 @@ class Validator {
       behind: () => null,
       order: () => this.order,
       fork: () => this.fork,
-      chainIdBlockers: () => this.unread,
       signedInFile: () => this.inFile,
       wallClock: () => NOW,
     })
@@ -135,37 +133,35 @@ test('[SG11, SG3] a fork does not hide another signer in the new chain', () => {
   expect(validator.ask('b', 7)).toContain('has signed height 6 without this cluster')
 })
 
-test('[SG11, PV2] a state gets its chain id only when every node can read it, and never that of a chain below it', () => {
+test('[SG1, SG11] the first signature records the chain id and the earlier steps, also while a node is away', () => {
   const validator = new Validator()
-  for (const [height, unread] of [
-    [500, { older: ['n2'], away: [] }],
-    [501, { older: [], away: ['n2'] }],
-  ] as const) {
-    Object.assign(validator.unread, unread)
-    expect([validator.ask('a', height), validator.state.chain]).toEqual([null, undefined])
-  }
-  validator.unread = { older: [], away: [] }
+  const { world } = validator
+  world.kill(
+    world
+      .nodesOf('c1')
+      .find(({ state }) => state.election.view!.syncSet.every((node) => node !== state.config.election.node))!.node,
+  )
+  expect(validator.ask('a', 500)).toBeNull()
+  expect(validator.state).toMatchObject({ chain: 'a', earlier: [] })
+})
+
+test('[SG11] a stored state without a chain id never gets that of a chain below it', () => {
+  const validator = new Validator()
+  expect([validator.ask(null, 501), validator.state.chain]).toEqual([null, undefined])
   expect(validator.ask('b', 3)).toMatch(/is at height 501, and the chain is only at 3.*fork --from OLD-ID --to b/)
   expect([validator.ask('b', 499), validator.state.chain]).toEqual(['the machine refuses', undefined])
   expect([validator.ask('a', 502), validator.state.chain]).toEqual([null, 'a'])
 })
 
-test('[SG11] a state without a chain id forks once no older node is linked, and still binds if it may be of the new chain', () => {
+test('[SG11] a stored state without a chain id forks, and still binds if it may be of the new chain', () => {
   const [lower, near] = [new Validator(), new Validator()]
-  for (const validator of [lower, near]) {
-    validator.unread.older = ['n2']
-    validator.ask('a', 500)
-    validator.fork = { from: 'a', to: 'b' }
-  }
-  expect(lower.ask('b', 1)).toContain('upgrade or stop n2')
-  lower.unread = { older: [], away: ['n2'] }
+  lower.ask(null, 500)
+  lower.fork = { from: 'a', to: 'b' }
   expect(lower.ask('b', 1)).toBeNull()
   expect(lower.state.former).toMatchObject([{ chain: 'a', last: { height: 500 } }])
 
-  expect(near.ask('a', 501)).toBeNull()
-  near.fork = null
-  expect(near.ask('b', 502)).toBeNull()
-  Object.assign(near, { fork: { from: 'a', to: 'b' }, unread: lower.unread })
+  expect(near.ask(null, 502)).toBeNull()
+  near.fork = { from: 'a', to: 'b' }
   near.failOver()
   expect([near.ask('b', 502, 'y'), near.ask('b', 503)]).toEqual(['the machine refuses', null])
 })

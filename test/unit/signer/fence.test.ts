@@ -29,7 +29,6 @@ function recovering(last: SignState['last'] = LAST, more: Partial<SignState> = {
     behind: () => null,
     order: () => order,
     fork: () => null,
-    chainIdBlockers: () => ({ older: [], away: [] }),
     signedInFile: () => null,
     wallClock: () => NOW,
   })

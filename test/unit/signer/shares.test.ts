@@ -186,7 +186,7 @@ test.each([false, true])(
   },
 )
 
-test('[SH4, PV2] a master that wants no signature of the extension sends a commitment for it, which a holder of 0.4.0 needs', () => {
+test('[SH4] a master that wants no signature of the extension sends no commitment for it', () => {
   const { world, b, answers, run } = underLiar()
   const token = { generation: 0, epoch: 2 } as Token
   for (const host of world.honest) host.master = { node: b, token }
@@ -194,7 +194,7 @@ test('[SH4, PV2] a master that wants no signature of the extension sends a commi
   run()
   world.honest[0]!.holder!.collector.sign({ ...askOf('precommit 5/0 a'), skipsExtension: true }, () => {})
   run()
-  expect(answers.find(({ k }) => k === 'ask')).toHaveProperty(['commitments', b, 'length'], 2)
+  expect(answers.find(({ k }) => k === 'ask')).toHaveProperty(['commitments', b, 'length'], 1)
 })
 
 test('[SH5] a holder that has the same two splits in the other order keeps a node from deleting either', () => {

@@ -101,7 +101,6 @@ test('[SG1, SG2] whatever is asked and whoever leads, no two contents share a pl
 
 test('[SG1] every step of the present round is repeated with its date, until the next round or a loss of the log', () => {
   const cluster = new Cluster()
-  cluster.state = { ...NOTHING_SIGNED, earlier: [] }
   const steps = ['proposal', 'prevote', 'precommit'] as const
   for (const [at, step] of steps.entries()) cluster.ask(5, 0, step, A, at)
   cluster.epoch++
@@ -114,8 +113,3 @@ test('[SG1] every step of the present round is repeated with its date, until the
   expect([cluster.ask(5, 0, 'prevote', A).kind, cluster.ask(5, 1, 'prevote', A).kind]).toEqual(['refuse', 'refuse'])
 })
 
-test('[SG1] the log begins to keep the round only when every node can read that', () => {
-  const after = (more: object) => signRules(NOTHING_SIGNED, { ...ask(5, 0, 'prevote', A), ...more }, token(1))
-  expect(after({})).not.toHaveProperty('state.earlier')
-  expect(after({ mayKeepRound: true })).toHaveProperty('state.earlier', [])
-})

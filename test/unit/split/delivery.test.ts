@@ -56,16 +56,6 @@ test.each([true, false])(
   },
 )
 
-test('[PL2] under an arbiter that counts no errors, the standby counts, and its master asks for the switchover', () => {
-  const world = measured()
-  for (const host of world.nodesOf('c1')) {
-    const { errors: _, failures: __, ...view } = host.state.election.view!
-    host.state = { ...host.state, election: { ...host.state.election, view } }
-  }
-  hangApi(world)
-  expect([isMoved(world), errorsOf(world)]).toEqual([true, []])
-})
-
 test('[PL1] a standby with wrong results accuses no master', () => {
   const world = measured()
   world.miscount('c1-n2', miscounting(world.application))

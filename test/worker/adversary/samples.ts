@@ -6,6 +6,7 @@ import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-re
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { StatementKind } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
+import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import { clusterNamed, ProvenChanges } from '../../support/samples/proven-changes.ts'
 import { findingsOf, reportOf } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, tokenNode } from '../identity-fixture.ts'
@@ -176,6 +177,7 @@ export const FRAMES: Frames = {
     height: 0,
     heardMasterMs: null,
     heardSyncSetMs: null,
+    policy: 0,
   }),
   claim: async (node) => ({
     t: 'claim',
@@ -201,7 +203,7 @@ export const FRAMES: Frames = {
     const error = { error: 'late-votes', why: 'its votes are late', forMs: 0, couldDoBetter: true } as const
     return { t: 'masterError', request: 900_008, token: { generation, epoch }, ...error }
   },
-  shown: async ({ known: { credential, reshape = null } }) => ({ t: 'shown', credential, reshape }),
+  shown: async ({ known: { credential, reshape } }) => ({ t: 'shown', credential, reshape, memory: NO_MEMORY }),
   here: async () => ({ t: 'here', question: 'nobody has asked' }),
   results: async (node) => ({
     t: 'results',

@@ -22,6 +22,7 @@ const report = (number: number): ControlNotice => ({
   height: 2,
   heardMasterMs: 10,
   heardSyncSetMs: null,
+  policy: 0,
 })
 
 function startLink(
@@ -116,7 +117,7 @@ describe('the link to the authority', () => {
       authority.protocol = theirs
       const { events } = startLink(authority)
       await untilTrue('refused', () => events.length === 2)
-      expect(events[0]).toEqual(['refused', 'PROTOCOL_VERSION', expect.stringMatching(`: upgrade ${behind}$`)])
+      expect(events[0]).toEqual(['refused', 'PROTOCOL_VERSION', expect.stringMatching(`: upgrade ${behind}\\.`)])
     }
   })
 

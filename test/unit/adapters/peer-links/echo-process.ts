@@ -26,6 +26,7 @@ const certificate = await signStatement(
 )
 const links = peerLinks({
   self: C1B,
+  instance: () => ({ id: 'echo', place: 'here' }),
   genesis: GENESIS,
   tls: { key: await exportPrivatePem(keys), cert: await createX509(keys, certificate) },
   clock: { now: () => performance.now() as Instant, wallNow: () => NOW as UnixMs },

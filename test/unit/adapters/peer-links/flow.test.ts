@@ -8,9 +8,9 @@ const LARGE = Uint8Array.from({ length: 300_000 }, (_, at) => at % 251)
 const SMALL = Uint8Array.of(1)
 
 /** `a` dials `b` over a wire with a delay. */
-async function linked(version: number, lateMs = 0) {
+async function linked(lateMs = 0) {
   const a = await startNode('c1-a')
-  const b = await startNode('c1-b', { protocol: { min: 5, max: version }, lateMs: () => lateMs })
+  const b = await startNode('c1-b', { lateMs: () => lateMs })
   const wire = await openWire(b.links.port())
   wire.delay(20)
   b.links.setPeers(peersOf([a]))
@@ -24,7 +24,7 @@ async function linked(version: number, lateMs = 0) {
 }
 
 test('[FL1 FL3] an urgent frame passes a large one, whose progress is reported', async () => {
-  const { a, b, received } = await linked(7)
+  const { a, b, received } = await linked()
   let reports = 0
   a.links.send(b.id, LARGE, { lane: 'chain', onProgress: () => reports++ })
   a.links.send(b.id, SMALL)
@@ -35,28 +35,17 @@ test('[FL1 FL3] an urgent frame passes a large one, whose progress is reported',
 })
 
 test('[FL1] a link that is closed in order first sends what waits for the window', async () => {
-  const { a, b, received } = await linked(7)
+  const { a, b, received } = await linked()
   a.links.send(b.id, LARGE, { lane: 'chain' })
   await a.links.stop()
   expect(await received(1)).toEqual([0])
 })
 
-test('[PV2] a link of version 6 carries whole frames, in the order in which they were sent', async () => {
-  const { a, b, received } = await linked(6)
-  a.links.send(b.id, LARGE, { lane: 'chain' })
-  a.links.send(b.id, SMALL)
-  expect(await received(2)).toEqual([0, 1])
-  expect(a.links.width(b.id)).toBeNull()
-})
-
-test.each([
-  [7, [16]],
-  [8, [16, 25]],
-])('[FL1 PV2] on a link of version %i, a host that is 100 ms late sends the receipt %j', async (version, receipt) => {
-  const { a, b, received } = await linked(version, 100)
+test('[FL1] a host that is 100 ms late says so in its receipts', async () => {
+  const { a, b, received } = await linked(100)
   const packets = vi.spyOn(Flow.prototype, 'receive')
   onTestFinished(() => packets.mockRestore())
   a.links.send(b.id, LARGE, { lane: 'chain' })
   expect(await received(1)).toEqual([0])
-  expect([...packets.mock.calls.find(([packet]) => packet[0] === 16)![0]]).toEqual(receipt)
+  expect([...packets.mock.calls.find(([packet]) => packet[0] === 16)![0]]).toEqual([16, 25])
 })

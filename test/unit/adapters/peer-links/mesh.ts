@@ -1,5 +1,6 @@
 /** Nodes with real identities and real TLS links. Each records its events. */
 
+import { randomUUID } from 'node:crypto'
 import { exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import type { ClusterId, Instant, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
@@ -67,7 +68,7 @@ export interface TestNodeOptions {
   readonly strangers?: number
   readonly onFrame?: (from: NodeId, frame: Uint8Array) => void
   readonly revoked?: (certificate: NodeCertificate) => string | null
-  /** ID9: the id of this process, which a test may change later; its place is `at ID`. If it is missing, the program does not identify its process. */
+  /** ID9: the id of this process, which a test may change later; its place is `at ID`. Default: a new one. */
   readonly instance?: string
   readonly answerMs?: number
   readonly lateMs?: () => number
@@ -81,11 +82,9 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
   const events: string[] = []
   const frames: TestNode['frames'] = []
   const refused: RefusedLink[] = []
-  const { instance, answerMs, silentMs, lateMs } = options
+  const { instance = randomUUID(), answerMs, silentMs, lateMs } = options
   const links = peerLinks({
-    ...(instance === undefined
-      ? {}
-      : { instance: () => ({ id: options.instance!, place: `127.0.0.1 at ${instance}` }) }),
+    instance: () => ({ id: options.instance ?? instance, place: `127.0.0.1 at ${instance}` }),
     ...(answerMs === undefined ? {} : { answerMs }),
     ...(lateMs === undefined ? {} : { lateMs }),
     ...(silentMs === undefined ? {} : { silentMs }),

@@ -1,13 +1,18 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { createServer as createSecureServer } from 'node:https'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
+import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { WebSocketServer } from 'ws'
+import { formatRange } from '../../../../node-runtime/src/daemon/links/transport/versions.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 import { type Certified, certify, introduce, NOW, peerAt, peersOf, startNode, type TestNode } from './mesh.ts'
 import type { TwinArguments } from './twin-process.ts'
+import { knock, UPGRADE } from './wrong-sides.ts'
 
 /** Generous, because the start of a process on a busy machine is not what is tested. */
 const START_MS_MAX = 60_000
@@ -113,23 +118,21 @@ describe('[ID9] of two processes with one identity', () => {
     expect([a!.refused, b!.refused, c!.refused]).toEqual([[], [], []])
   })
 
-  test('for a program that does not identify its process, the newest link stays', async () => {
-    for (const [earlier, newcomer] of [
-      [undefined, 'second'],
-      ['first', undefined],
-    ]) {
-      const b = await startNode('c1-b', { instance: 'b' })
-      const identity = await certify('c1-a')
-      const said = (instance: string | undefined) => ({ identity, ...(instance === undefined ? {} : { instance }) })
-      const first = await startNode('c1-a', said(earlier))
-      first.links.setPeers(peersOf([b]))
-      await untilTrue('first', () => b.links.isOpen(first.id))
-      const second = await startNode('c1-a', said(newcomer))
-      second.links.setPeers(peersOf([b]))
-      await untilTrue('second', () => b.events.length >= 3)
-      expect(b.events.slice(0, 3)).toEqual(['+c1-a', '-c1-a replaced', '+c1-a'])
-      await Promise.all([first.links.stop(), second.links.stop()])
-    }
+  test('a program that does not identify its process gets no link, whichever side dials', async () => {
+    const [a, b] = [await startNode('c1-a'), await startNode('c1-b')]
+    const request = UPGRADE.replace(/x-baton-instance: .*\r\n/, '')
+    expect(await knock(b.links.port(), (await certify('c1-a')).tls, request)).toContain('x-baton-refused: protocol')
+
+    const server = createSecureServer({ ...(await certify('c1-b')).tls, requestCert: true, rejectUnauthorized: false })
+    new WebSocketServer({ server }).on('headers', (headers) =>
+      headers.push(`x-baton-protocol: ${formatRange(PEER_PROTOCOL)}`),
+    )
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void server.close())
+    a.links.setPeers(peerAt(b.id, `127.0.0.1:${(server.address() as AddressInfo).port}`))
+    await untilTrue('the refusal', () => a.refused.length > 0)
+    for (const { refused, events } of [a, b])
+      expect([refused[0], events]).toMatchObject([{ reason: 'protocol', why: 'it does not identify its process' }, []])
   })
 
   test('of two newcomers at the same time, one is accepted', async () => {

@@ -31,6 +31,7 @@ export const UPGRADE = [
   'sec-websocket-version: 13',
   `sec-websocket-key: ${Buffer.alloc(16).toString('base64')}`,
   `x-baton-protocol: ${PEER_PROTOCOL.min}-${PEER_PROTOCOL.max}`,
+  'x-baton-instance: one here',
   '\r\n',
 ].join('\r\n')
 

@@ -5,14 +5,15 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { sha256 as hash } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
-import type { Height } from '@baton/shared/base/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { chainService } from '../../../../node-runtime/src/daemon/chain/api-thread/chain-service.ts'
 import { scanState } from '../../../../node-runtime/src/daemon/chain/snapshots/state-scan.ts'
 import { checkedAdmission } from '../../../../node-runtime/src/daemon/chain/transactions/checked-admission.ts'
+import { chainTables } from '../../../../node-runtime/src/daemon/store/chain-tables.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'
@@ -135,26 +136,46 @@ function inFile(...names: string[]): Flip {
   }
 }
 
+/** An update would change the row and its index alike, which is two flips. */
+const inId: Flip = (folder, random) => {
+  const file = join(folder, 'node.db')
+  const ids = idsIn(file)
+  const bytes = readFileSync(file)
+  const at = random.pick(placesOf(bytes, random.pick(ids))) + random.integer(32)
+  writeFileSync(file, flipped(bytes, at, random.integer(8)))
+  return `byte ${at}`
+}
+
+function idsIn(file: string): readonly Hash[] {
+  using database = new DatabaseSync(file)
+  return database
+    .prepare('SELECT lower(hex(id)) AS id FROM transactions')
+    .all()
+    .map(({ id }) => id as Hash)
+}
+
+function placesOf(bytes: Buffer, id: Hash, from = 0): readonly number[] {
+  const at = bytes.indexOf(id, from, 'hex')
+  return at === -1 ? [] : [at, ...placesOf(bytes, id, at + 1)]
+}
+
 const COLUMNS = {
   state: ['key', 'value'],
   buckets: ['bucket', 'hash', 'leaves'],
-  transactions: ['id', 'height', 'position', 'receipt'],
+  transactions: ['height', 'position', 'receipt'],
   blocks: ['height', 'hash', 'result', 'certificate', 'bytes'],
   log: ['position', 'epoch', 'hash', 'body'],
 }
 
-/** What no hash shows: a transaction whose id has changed seems not to exist, and so does a row of the history of tokens, which the evidence needs. */
-const [LOST_ID, LOST_TOKENS] = [/^null$|"kind":"new"|"path":"version\/[^}]*"value":null/, /"evidence":null/]
-const UNCHECKED: Record<string, readonly RegExp[]> = {
-  'transactions.id': [LOST_ID],
-  'state.key': [LOST_TOKENS],
-  'the file of the database': [LOST_ID, LOST_TOKENS],
-}
+/** What no hash shows: a row of the history of tokens whose key has changed seems not to exist. The answer then has no evidence, and so no proof. */
+const LOST_TOKENS = /"evidence":null/
+const MAY_LOSE_TOKENS = ['state.key', 'the file of the database']
 
 test.each<[string, Flip]>([
   ...Object.entries(COLUMNS).flatMap(([table, columns]) =>
     columns.map((column): [string, Flip] => [`${table}.${column}`, inColumn(table, column)]),
   ),
+  ['the id of a transaction', inId],
   ['a record', inColumn('state', 'value', ORDER)],
   ['the key of a record', inColumn('state', 'key', ORDER)],
   ['the file of the database', inFile('node.db')],
@@ -167,10 +188,57 @@ test.each<[string, Flip]>([
   for (let round = 0; round < times(60, 4); round++) {
     let place = ''
     for (const [name, answer] of answers((folder) => (place = flip(folder, random))))
-      if (answer !== right.get(name) && !UNCHECKED[kind]?.some((limit) => limit.test(answer)))
+      if (answer !== right.get(name) && !(MAY_LOSE_TOKENS.includes(kind) && LOST_TOKENS.test(answer)))
         wrong.push(`${place}: ${name}: ${answer.slice(0, 100)} … ${answer.slice(-100)}`)
   }
   expect(wrong).toEqual([])
+})
+
+describe('among some thousand ids', () => {
+  const [PAGE_BYTES, INTERIOR_OF_INDEX] = [4_096, 2]
+  const ids = Array.from({ length: 2_000 }, (_, at) => hash(Buffer.from(`${at}`)))
+  function stored(): string {
+    const folder = temporaryFolder()
+    const store = openSqliteStore({ folder })
+    store.apply(
+      ids.map((id, index) => ({ kind: 'transaction', id, height: 1 as Height, index, receipt: Buffer.of(1) })),
+    )
+    store.commit()
+    store.close()
+    return join(folder, 'node.db')
+  }
+
+  test.each(['a leaf', 'an interior page'])(
+    '[HI3] a flipped bit of an id in %s makes no transaction absent',
+    (page) => {
+      const [file, random] = [stored(), new Random(seedOr(7))]
+      const bytes = readFileSync(file)
+      const isInterior = (at: number) => bytes[at - (at % PAGE_BYTES)] === INTERIOR_OF_INDEX
+      const places = ids.flatMap((id) => placesOf(bytes, id)).filter((at) => isInterior(at) === (page !== 'a leaf'))
+      let refusals = 0
+      for (let round = 0; round < times(300, 12); round++) {
+        // Only a bit of the first two bytes changes the order.
+        const at = random.pick(places) + random.integer(round % 3 === 0 ? 32 : 2)
+        writeFileSync(file, flipped(bytes, at, random.integer(8)))
+        using database = new DatabaseSync(file)
+        const { transaction } = chainTables(database)
+        const answers = ids.map((id) => unlessRefused(() => transaction(id)?.index))
+        expect(
+          answers.filter((answer, index) => answer !== index && answer !== REFUSED),
+          `byte ${at}`,
+        ).toEqual([])
+        if (answers.includes(REFUSED)) refusals += 1
+      }
+      expect(refusals).toBeGreaterThan(0)
+    },
+  )
+
+  test('[HI3] an id that differs from a stored one in one digit is absent, and no damage', () => {
+    using database = new DatabaseSync(stored())
+    const { transaction } = chainTables(database)
+    const near = ids.map((id, at) => id.slice(0, at % 64) + (id[at % 64] === '0' ? '1' : '0') + id.slice((at % 64) + 1))
+    expect(near.filter((id) => transaction(id as Hash) !== null)).toEqual([])
+  })
 })
 
 test.each<readonly [string, Flip, number]>([
@@ -188,4 +256,29 @@ test.each<readonly [string, Flip, number]>([
   scanState({ store, state: () => ({ chain }), job: (_: unknown, pass: () => void) => pass() } as never, failed)
   store.close()
   expect(failed.mock.calls.map(([error]) => error.code)).toEqual(Array(found).fill('STORAGE_DAMAGED'))
+})
+
+test('[HI3] the scan goes on after a page that cannot be read, and finds damage behind it', async () => {
+  useLimits({ scanSliceMs: 60_000 })
+  const { folder, origin } = await storedNode()
+  inColumn('state', 'value', "key = 'sys/votes'")(folder, new Random(seedOr(7)))
+  const [store, failed, log] = [openSqliteStore({ folder }), vi.fn(), { warn: vi.fn() }]
+  const chain = loadChain(hash, origin, store)
+  const statesBetween: SqliteStore['statesBetween'] = (after, ...rest) => {
+    if (after === '') throw new Error('the first page is unreadable')
+    return store.statesBetween(after, ...rest)
+  }
+  const job = (_: unknown, pass: () => void) => [pass(), pass()]
+  scanState(
+    {
+      store: Object.create(store, { statesBetween: { value: statesBetween } }),
+      state: () => ({ chain }),
+      log,
+      job,
+    } as never,
+    failed,
+  )
+  store.close()
+  expect(failed.mock.calls.map(([error]) => error.code)).toEqual([undefined, 'STORAGE_DAMAGED'])
+  expect(log.warn.mock.calls).toEqual([[{ event: 'scan-failed' }, expect.stringContaining('unreadable')]])
 })

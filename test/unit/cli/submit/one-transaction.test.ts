@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
-import { BatonError } from '@baton/shared/base/errors'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { actionsOf, type Receipt } from '@baton/shared/core/chain/types'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -14,6 +13,7 @@ import type { NodeStatus, Submitted } from '../../../../node-runtime/src/api/nod
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
 import { batonScript } from '../../../../node-runtime/src/platform/program/entry.ts'
 import { HASH_A, OUTSIDER } from '../../../support/samples/fixed-network.ts'
+import { rejection } from '../../../support/samples/rejection.ts'
 import { createMemoryService, type MemoryService } from '../../api/memory-service.ts'
 import { startApi } from '../../api/start-api.ts'
 import { type Outcome, type RunOptions, runBaton } from '../run-baton.ts'
@@ -166,7 +166,7 @@ test(
   '[CLI7] a line that can never take effect may be corrected before the next run',
   async () => {
     write([put('a'), put('b')])
-    service.failures.push(...[1, 2].map(() => new BatonError('TRANSACTION_REJECTED', 'VERSION_CONFLICT: b has …')))
+    service.failures.push(...[1, 2].map(() => rejection('VERSION_CONFLICT: b has …')))
     const first = await submit()
     expect(
       results(first)
@@ -267,9 +267,7 @@ describe('after a kill', { timeout: TIMEOUT_MS }, () => {
     await killed()
     write([put('a'), put('b'), put('a'), put('x')])
     height = 20_000
-    service.failures.push(
-      new BatonError('TRANSACTION_REJECTED', 'EXPIRED: its last height was 10500, the next block has 20001'),
-    )
+    service.failures.push(rejection('EXPIRED: its last height was 10500, the next block has 20001'))
     const resumed = await submit()
     expect(results(resumed).map(({ line, ok }) => `${line} ${ok}`)).toEqual(['3 true', '4 true'])
     expect(transaction(service.submitted.at(-1)!)).toMatchObject({ until: 30_000 })

@@ -1,6 +1,8 @@
 /** Files of payments that are corrected, copied and interrupted. */
+
 import { execFileSync } from 'node:child_process'
 import { closeSync, cpSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { formatAccount } from '@baton/shared/base/codec/account'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { exportPrivateJwk, generateKeyPair } from '@baton/shared/base/crypto/keys'
@@ -9,7 +11,9 @@ import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import { actionsOf } from '@baton/shared/core/chain/types'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { useLimits } from '../../../support/limits.ts'
+import { rejection } from '../../../support/samples/rejection.ts'
 import { sheetData, workbookOf } from '../../../support/tables/workbook.ts'
 import { bundle, OWNER } from '../../ledger/ledger-network.ts'
 import { runBaton } from '../run-baton.ts'
@@ -56,6 +60,25 @@ test('[CLI13] --preview shows accounts in their written form, and other texts as
   }
   write('a', [line(PAYER)])
   expect((await runBaton(['submit', 'a', '--preview'], { cwd: folder })).stdout).toContain(line(formatAccount(PAYER)))
+})
+
+test('[CLI13, CLI14] --preview refuses totals with a line that repeats a reference, as submit does', async () => {
+  const { write, folder, submit } = await hired(3)
+  write('a', [pay(1, 1, { reference: 'r' }), pay(1, 1, { reference: 'r' })])
+  const why = expect.stringContaining('it repeats an earlier payment with its reference')
+  expect(await submit('a', { references: true, count: 2 })).toEqual({ status: 65, said: why })
+  const { status, stdout, stderr } = await runBaton(['submit', 'a', '--preview', '--count', '2'], { cwd: folder })
+  expect([status, stdout + stderr]).toEqual([65, why])
+})
+
+test('[CLI14] a pipe that must be checked as a whole is refused above the limit, and nothing is sent', async () => {
+  useLimits({ pipeBytes: 1_000 })
+  const { at, submit, node } = await hired()
+  execFileSync('mkfifo', [at('pipe')])
+  const written = writeFile(at('pipe'), `${pay(1, 1)}\n`.repeat(5))
+  expect(await submit('pipe')).toEqual({ status: 65, said: expect.stringContaining('too long for a pipe at line 4') })
+  await written
+  expect(node.service.submitted).toEqual([])
 })
 
 describe('a file that is corrected', () => {
@@ -249,7 +272,7 @@ describe('a transaction without an answer', () => {
     const { submit, received, node } = await unanswered([pay(1, 1)], true)
     node.service.submit = async () => {
       node.service.submit = node.execute
-      throw new BatonError('TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: said a master that is behind')
+      throw rejection('QUOTA_EXCEEDED: said a master that is behind')
     }
     expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('may still execute') })
     expect((await submit('a')).status).toBe(0)
@@ -262,7 +285,7 @@ describe('a transaction without an answer', () => {
     const attempts: Uint8Array[] = []
     node.service.submit = async (bytes) => {
       if (attempts.push(bytes) === 1) throw new BatonError('NOT_HELD', 'it was not confirmed')
-      throw new BatonError('TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: until midnight')
+      throw rejection('QUOTA_EXCEEDED: until midnight')
     }
     expect(await submit('a', { retryFor: 30 })).toEqual({
       status: 65,
@@ -299,7 +322,7 @@ describe('a transaction without an answer', () => {
         node.service.query = query
         return { ...(yield* query(path)), height: (height - 1) as typeof height, value: null }
       }
-      throw new BatonError('TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: until midnight', { details: { height } })
+      throw rejection('QUOTA_EXCEEDED: until midnight', { height })
     }
     expect((await submit('b', { yes: true })).status).toBe(0)
     expect(node.service.query).toBe(query)
@@ -310,7 +333,7 @@ describe('a transaction without an answer', () => {
     const { submit, received, node } = await unanswered([pay(1, 1)], true)
     node.service.submit = async () => {
       node.service.submit = node.execute
-      throw new BatonError('TRANSACTION_REJECTED', 'EXPIRED: its last height was 10001, the next block has 200000')
+      throw rejection('EXPIRED: its last height was 10001, the next block has 200000')
     }
     expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('a node that has all blocks') })
     expect(received(1)).toEqual([1])
@@ -524,6 +547,21 @@ describe('payments with references', () => {
     write('c', [second])
     expect((await submit('c')).status).toBe(0)
     expect(received(1)).toEqual([2])
+  })
+
+  test('[CLI21] that were paid without references are not paid again where the state folder cannot be written', async () => {
+    const { write, at, submit, received } = await hired(3)
+    write('a', [pay(1, 1)])
+    await submit('a')
+    vi.stubEnv('XDG_STATE_HOME', at('key.json'))
+    write('a', [pay(1, 1, { reference: 'r' })])
+    write('b', [pay(2, 1, { reference: 's' })])
+    expect(await submit('a', { references: true })).toEqual({
+      status: 65,
+      said: expect.stringContaining('would not be recognized'),
+    })
+    expect((await submit('b', { references: true })).status).toBe(0)
+    expect(received(1, 2)).toEqual([1, 1])
   })
 
   test('[CLI21] need none for other numbers, other amounts, or the spelling of a refused payment', async () => {

@@ -268,7 +268,7 @@ export class RealArbiterNodes {
       const view = this.view(node)
       const token = { generation: view?.generation ?? 0, epoch: view?.epoch ?? 0 } as Token
       const role = view?.master === node ? 'master' : 'follower'
-      const log = { durableIndex: 10 as never, height: 1, heardMasterMs: null, heardSyncSetMs: null }
+      const log = { durableIndex: 10 as never, height: 1, heardMasterMs: null, heardSyncSetMs: null, policy: 0 }
       bridge.report({ t: 'report', report: number, token, role, stalled: false, roundTripMs: 0, ...log })
     }
   }

@@ -61,12 +61,6 @@ export async function takeState(donor: Donor, own: string, alter?: Alter) {
   }
 }
 
-/** The donor's answer to the first question of a node that wants its state. */
-export async function firstPage(donor: Donor): Promise<Uint8Array> {
-  const { questions, stop } = linkedTo(donor, undefined, {})
-  return questions.ask(DONOR, 'head', 0 as Height).finally(stop)
-}
-
 /** Until the node wants no more, or `isEnough`. */
 export async function fetchHistory(
   donor: Donor,
