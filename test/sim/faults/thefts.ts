@@ -41,6 +41,21 @@ export const theftFaults = {
       return `${standby.node}, removed by ${master.node}`
     },
   },
+  /** The master sees itself alone in the sync set, while its standby gets no entries. */
+  viewWithoutStandby: {
+    weight: 0.3,
+    strike: (stage, random) => {
+      const pair = removable(stage, random)
+      const view = pair?.master.state.election.view
+      if (!pair || !view) return null
+      const { master, standby } = pair
+      stage.world.clog(master.node, standby.node)
+      stage.during(200, () => stage.world.mend(master.node, standby.node))
+      const version = (view.version + 1) as Version
+      master.feed({ kind: 'view', view: { ...view, version, syncSet: [master.node], reshape: null } })
+      return master.node
+    },
+  },
 } satisfies Record<string, Fault>
 
 /** Clusters with arbiter nodes have no authority key to steal (MJ1). */

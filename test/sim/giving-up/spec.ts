@@ -1,4 +1,5 @@
 /** The network of a seed that gives up blocks (RC5). */
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import { admit, eject, type PlannedChange, promote } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import type { RunSpec } from '../run/spec.ts'
@@ -49,9 +50,8 @@ export function drawGivingUpSpec(seed: number): RunSpec {
     recoverAfterMs: 5_000,
     settleTimeMs: 10,
     switchesPerHour: 3_600,
-    rules2From: 1,
-    rules3: true,
-    rules4: random.chance(0.5),
+    // Members change only from version 3 on.
+    rules: random.chance(1 / 8) ? 3 : KNOWN_RULES,
     holdsBack: true,
     calmMs: 500,
     safetyMs: 0,

@@ -33,6 +33,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     'chain/execution/earlier-records.ts',
     'if (version === 1) found.set(',
     'if (version > 0) found.set(',
+    { focus: [], network: [4, 1], loadEveryMs: 20, rules: 1, activation: { rules: 4, from: 25 } },
   ),
   mutant(
     'lock-does-not-travel',

@@ -83,6 +83,14 @@ const REMOVED: Wanted = { focus: ['grantToARemoved'], network: [1, 3], safetyMs:
 
 const THEFT: readonly Mutant[] = [
   mutant(
+    'unsigned-removal-believed',
+    'a master drops its standby for a view that has no statement of the sync set',
+    'node/log/recorded-reshape.ts',
+    '!sameToken(view, guard.token)) return true',
+    '!sameToken(view, guard.token) || !view.reshape) return true',
+    { focus: ['viewWithoutStandby'], network: [1, 2], safetyMs: 8_000 },
+  ),
+  mutant(
     'grant-outside-the-sync-set',
     'a node accepts a clean grant that contradicts the sync set signed by the previous master',
     'node/log/recorded-reshape.ts',

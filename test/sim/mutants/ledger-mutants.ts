@@ -1,9 +1,9 @@
 /** Defects of version 4 of the ledger rules, and of the trial of blocks. */
 import { type Mutant, mutant, type Wanted } from './mutant.ts'
 
-const CALM: Wanted = { focus: [], network: [4, 1], safetyMs: 16_000, plan: [] }
+const CALM: Wanted = { focus: [], network: [4, 1], safetyMs: 16_000, hasRival: true }
 
-const DEFECTS: readonly Mutant[] = [
+export const LEDGER_MUTANTS: readonly Mutant[] = [
   mutant(
     'places-by-key',
     'a member gets new places for open changes with each new key',
@@ -69,5 +69,3 @@ const DEFECTS: readonly Mutant[] = [
     { focus: ['stepClock'], network: [4, 1] },
   ),
 ]
-
-export const LEDGER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofChanges: true }))

@@ -31,7 +31,7 @@ export interface Mutant {
   readonly by?: InvariantName
 }
 
-export interface Wanted {
+export interface Wanted extends Pick<Partial<RunSpec>, 'rules' | 'activation' | 'hasRival'> {
   readonly focus: readonly FaultKind[]
   readonly network?: readonly [clusters: number, nodes: number]
   /** For faults that last long. */

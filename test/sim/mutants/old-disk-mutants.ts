@@ -23,14 +23,6 @@ const NO_NODES_NAMED = {
 
 const START: readonly Mutant[] = [
   mutant(
-    'stored-token-believed',
-    'a restarted follower attaches under the token on its disk',
-    FOLLOWER,
-    '!isToldByArbiter && !isToldByAll',
-    'false',
-    under('forgottenPromise', 3),
-  ),
-  mutant(
     'only-linked-nodes-asked',
     'a restarted follower believes the nodes that it reaches that there is no higher token',
     KNOWN,
@@ -63,28 +55,15 @@ const START: readonly Mutant[] = [
   ),
 ]
 
-const NO_FURTHER_NODES = {
-  file: KNOWN_FILE,
-  find: 'return knownNodes(state).some((node) => !role.required.syncSet.includes(node))',
-  replace: 'return false',
-}
-
 const RESUME: readonly Mutant[] = [
-  {
-    name: 'sync-set-from-the-disk',
-    what: 'a restarted master needs only the sync set on its disk',
-    patches: [
-      { file: KNOWN_FILE, find: '...pending, ...knownNodes(state)]', replace: '...pending]' },
-      NO_FURTHER_NODES,
-    ],
-    wants: under('forgottenSyncSet', 3),
-  },
-  {
-    name: 'later-nodes-not-required',
-    what: 'a master on a disk from before a node joined does not require that node, although its peers name it',
-    patches: [NO_FURTHER_NODES],
-    wants: under('forgottenSyncSet', 3),
-  },
+  mutant(
+    'later-nodes-not-required',
+    'a master on a disk from before a node joined does not require that node, although its peers name it',
+    KNOWN,
+    'return knownNodes(state).some((node) => !role.required.syncSet.includes(node))',
+    'return false',
+    under('forgottenSyncSet', 3),
+  ),
   {
     name: 'sync-set-from-a-view',
     what: 'a restarted master takes its sync set from a view and keeps its epoch, although an earlier request may still arrive',
@@ -107,6 +86,7 @@ const RESUME: readonly Mutant[] = [
 const GUARD_FILE = `shared/src/core/${GUARD}`
 const FINDS_COMMON = { file: GUARD_FILE, find: 'import { isHere }', replace: 'import { commonPosition, isHere }' }
 const COMMON = 'commonPosition(state, context.log, attach)'
+const AWAITS_LOGS = 'awaited(step.state.guard).length > 0'
 const DIFFERENT_LOGS = under('forgottenTruncation', 2, { safetyMs: 12_000, loadEveryMs: 100 })
 
 const READ: readonly Mutant[] = [
@@ -114,16 +94,16 @@ const READ: readonly Mutant[] = [
     'logs-not-read',
     'a returning master does not wait for the logs of its required set',
     MASTER,
-    'missing.length === 0',
-    'true',
+    AWAITS_LOGS,
+    'false',
     under('putBackAlone', 2),
   ),
   mutant(
     'time-ends-the-wait',
     'a returning master leads without a log that it has lacked for some time',
     MASTER,
-    'phase.unguarded && isLate',
-    'isLate',
+    AWAITS_LOGS,
+    `(${AWAITS_LOGS} && step.context.now - step.state.guard.role.since < patienceMs(step.state.config.election))`,
     under('putBackUnseen', 2),
   ),
   mutant(

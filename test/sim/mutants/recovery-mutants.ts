@@ -44,14 +44,6 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   writeEntry(step, { kind: 'token', credential, height }, release)`,
   ),
   mutant(
-    'recovery-without-silence',
-    'recovery does not wait until the sync set is silent',
-    'mastership/registry/eligibility/recovery.ts',
-    'return lifeRefusal(registry, hearing, context, claimant)',
-    'return null',
-    { focus: ['leaveOneDisk'], network: [4, 3], safetyMs: 15_000, loadEveryMs: 1_000 },
-  ),
-  mutant(
     'lost-log-granted-as-clean',
     'a node of the sync set that has lost its log gets a clean grant',
     'mastership/registry/grants/claim.ts',

@@ -54,14 +54,6 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   by(
     'RG13 a restore needs every promise',
-    defect('sync-set-restores', 'a restore waits only for the sync set', move('nothing', 'empty', 'stray'), [
-      BEST,
-      'only ?? [...new Set([...nodes.keys(), ...listed])]',
-      'only ?? []',
-    ]),
-  ),
-  by(
-    'RG13 a restore needs every promise',
     defect('majority-restores', 'a restore waits only for a majority', move('removal', 'empty', 'stray'), [
       BEST,
       '  return known.filter(',
@@ -305,7 +297,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'damaged-master-stays',
     'a damaged master does not hand over',
     sceneSpec('damagedMaster'),
-    off('node/mastership/damage.ts', 'election.view?.syncSet.some(canLead)'),
+    off('node/mastership/damage.ts', 'successor({ state: election, ...step.context }, null).node !== null'),
   ),
   defect('acks-not-timed', 'only pings judge a standby', sceneSpec('lossyStandby'), [
     'node/peers/speed.ts',

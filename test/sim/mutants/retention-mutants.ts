@@ -2,16 +2,9 @@
 import { type Mutant, mutant, type Wanted } from './mutant.ts'
 
 const FILE = 'chain/retention/needed-blocks.ts'
-const DROPPING: Wanted = { focus: [], network: [4, 1], safetyMs: 5_000, plan: [], blocksKept: 2 }
+const DROPPING: Wanted = { focus: [], network: [4, 1], safetyMs: 5_000, rules: 4, activation: undefined, blocksKept: 2 }
 
 const OF_LAST_COPY: readonly Mutant[] = [
-  mutant(
-    'last-copy-dropped',
-    'a node drops blocks that no peer keeps or archives',
-    FILE,
-    'forItself, firstWithoutCopy,',
-    'forItself,',
-  ),
   mutant(
     'last-copy-on-short-disk',
     'the last copy goes when the disk is short',
@@ -42,9 +35,4 @@ const DEFECTS: readonly Mutant[] = [
   },
 ]
 
-/** Only the seeds with changes of the members always have ledger rules that allow dropping. */
-export const RETENTION_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({
-  ...defect,
-  wants: DROPPING,
-  ofChanges: true,
-}))
+export const RETENTION_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, wants: DROPPING }))

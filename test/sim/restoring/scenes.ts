@@ -15,11 +15,9 @@ import { miscounting } from '../faults/miscounting.ts'
 import { HISTORIES } from './mishaps.ts'
 import type { Play } from './play.ts'
 
-export interface Scene {
+interface Scene {
   readonly title: string
   readonly network: readonly [clusters: number, nodes: number]
-  /** Under version 4 of the rules, a master executes a block with the runs of its trial. */
-  readonly rules4?: true
   readonly play: (play: Play) => void
 }
 
@@ -359,7 +357,6 @@ export const SCENES = {
   damagedTrial: {
     title: '[HI3] a master executes no block whose trial has read a damaged entry',
     network: [1, 2],
-    rules4: true,
     play: (play) => damageAndUse(play, play.master, 'value'),
   },
   damagedAlone: {

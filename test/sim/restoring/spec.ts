@@ -1,8 +1,9 @@
 /** The network and the plot of a seed whose first cluster moves between control planes (RG13). */
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import { Random } from '../../support/world/random.ts'
-import type { RunSpec } from '../run/spec.ts'
+import { drawRules, type RunSpec } from '../run/spec.ts'
 import { HISTORIES, MISHAPS } from './mishaps.ts'
-import { SCENES, type Scene } from './scenes.ts'
+import { SCENES } from './scenes.ts'
 
 const STREAM = 1_016
 
@@ -21,10 +22,10 @@ export interface Plot {
 
 /** The fields that a scene sets in a drawn spec. */
 export function sceneSpec(scene: keyof typeof SCENES): Partial<RunSpec> {
-  const { network, rules4 }: Scene = SCENES[scene]
-  const [clusters, nodes] = network
+  const [clusters, nodes] = SCENES[scene].network
   return {
-    ...(rules4 && { rules2From: 1, rules3: true, rules4 }),
+    rules: KNOWN_RULES,
+    activation: undefined,
     plot: { moves: [], scene },
     clusters,
     nodes,
@@ -46,13 +47,14 @@ export function drawRestoringSpec(seed: number): RunSpec {
         : random.pick(['empty', 'empty', 'backup', 'backup', 'snapshot'] as const)
     return { after: nameIn(HISTORIES), to, mishap: nameIn(MISHAPS) }
   })
-  const clusters = random.chance(0.85) ? 1 : random.pick([2, 2, 4])
+  const clusters = random.chance(0.5) ? 1 : random.pick([2, 2, 4])
   const nodes = clusters === 4 ? 2 : random.pick([2, 3, 3])
   return {
     seed,
     plot: { moves },
     clusters,
     nodes,
+    ...drawRules(seed, clusters),
     syncReplicas: random.pick([1, 1, 1, 2]),
     durability: nodes === 3 && random.chance(0.2) ? 'required' : 'preferred',
     commitMs: random.pick([0, 2, 15]),

@@ -15,7 +15,7 @@ const CHANGES = 'changes'
 /** The names in `without` that are no faults. They turn off arbiter nodes (MJ1), and changes of the members. */
 export const FEATURES = [MAJORITIES, CHANGES] as const
 
-export interface Overrides {
+export interface Overrides extends Pick<Partial<RunSpec>, 'rules' | 'activation' | 'hasRival'> {
   readonly without?: readonly string[]
   /** Only these kinds of faults, much more often than usual, and no lying clusters. For tests that need one rare situation. */
   readonly focus?: readonly FaultKind[] | undefined

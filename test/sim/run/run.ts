@@ -99,13 +99,12 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     checkMs: spec.checkMs ?? 0,
     sliceMs: spec.sliceMs ?? 0,
     holdsBack: spec.holdsBack ?? false,
-    ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
     ...(spec.faults.narrowBurst === undefined && !spec.plot?.scene?.startsWith('narrow')
       ? {}
       : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
     ...(spec.ailments?.includes('narrowUplink') && { wire: { mbit: WIDE_MBIT, delayMs: 0, isUplink: true } }),
-    rules3: spec.rules3 ?? false,
-    rules4: spec.rules4 ?? false,
+    rules: spec.rules,
+    activation: spec.activation,
     changes: spec.changes ?? [],
     signs: spec.signsEveryMs !== undefined,
     audit: spec.missedInARow === undefined ? {} : { missedInARow: spec.missedInARow },
@@ -140,7 +139,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     if (spec.givesUp === undefined) areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
     clients.start()
     if (spec.hasReaders === true) clients.read(new Random(seed * 16 + 15))
-    if (spec.rules4 === true && spec.givesUp === undefined) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
+    if (spec.hasRival === true) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     if (spec.validator === true && seed % 2 === 0) engines!.adoptLate(stage.hosts[0]!.cluster, ADOPTED_AFTER_MS)
     engines?.start()
     // SG9: a cluster that has never signed needs an operator after a lost log.

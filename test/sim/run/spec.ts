@@ -1,6 +1,8 @@
 /** What one seed runs. All draws are made here, in an order in which later additions do not change older draws. */
 
 import { LIMITS } from '@baton/shared/base/limits'
+import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import type { Activation } from '../../support/world/network.ts'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
@@ -61,12 +63,12 @@ export interface RunSpec {
   readonly sliceMs?: number
   /** Masters hold back log entries for ordinary nodes, and results; default: they leave at once. */
   readonly holdsBack?: boolean
-  /** Version 2 of the rules begins with the first block, or at this height; default: never. */
-  readonly rules2From?: number
-  /** The version that begins then is 3. */
-  readonly rules3?: boolean
-  /** It is 4, and a rival pushes the bounds of the ledger. */
-  readonly rules4?: boolean
+  /** The version of the ledger rules in the genesis. */
+  readonly rules: RulesVersion
+  /** The owners vote for later rules; default: they do not. */
+  readonly activation?: Activation | undefined
+  /** Under version 4 of the rules, a rival pushes the bounds of the ledger. */
+  readonly hasRival?: boolean
   /** The owners make these changes, with such pauses on average; default: none. */
   readonly changes?: readonly PlannedChange[]
   readonly changeEveryMs?: number
@@ -106,6 +108,7 @@ const STREAM = {
   majorities: 503,
   gathering: 601,
   rules: 701,
+  rival: 751,
   engines: 809,
   timings: 907,
   aim: 1_009,
@@ -136,9 +139,9 @@ export function changesMembers(seed: number): boolean {
 }
 
 /** In a third of the seeds whose rules allow it. */
-function drawRetention({ seed, rules2From }: RunSpec): Pick<RunSpec, 'blocksKept'> {
+function drawRetention({ seed, rules, activation }: RunSpec): Pick<RunSpec, 'blocksKept'> {
   const random = new Random(seed * 1_024 + STREAM.retention)
-  return rules2From !== undefined && random.chance(1 / 3) ? { blocksKept: random.pick([1, 2, 8]) } : {}
+  return (activation?.rules ?? rules) >= 2 && random.chance(1 / 3) ? { blocksKept: random.pick([1, 2, 8]) } : {}
 }
 
 export function withChanges(spec: RunSpec, plan?: readonly PlannedChange[]): RunSpec {
@@ -147,9 +150,8 @@ export function withChanges(spec: RunSpec, plan?: readonly PlannedChange[]): Run
     ...spec,
     ...(plan === undefined ? drawChanges(random, spec) : { changes: plan }),
     changeEveryMs: random.pick([0, 300, 1_500]),
-    rules2From: spec.rules2From ?? 1,
-    rules3: true,
-    rules4: random.chance(0.5),
+    // Members change only from version 3 on.
+    ...((spec.activation ?? spec).rules < 3 && { rules: 3, activation: undefined }),
     // An admission carries the newcomer's policy, which must be a valid one.
     switchesPerHour: Math.min(spec.switchesPerHour, 3_600),
   }
@@ -205,16 +207,21 @@ function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes
     holdsBack: true,
     ...drawNames(seed),
     ...drawRules(seed, clusters),
+    hasRival: new Random(seed * 1_024 + STREAM.rival).chance(1 / 3),
     ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: SIGNS_EVERY_MS }]),
   }
   const suitsFast = spec.jitterMs <= 10 && spec.commitMs <= 2
   return suitsFast && new Random(seed * 1_024 + STREAM.timings).chance(0.2) ? { ...spec, fast: true } : spec
 }
 
-/** With fewer than four clusters, lost disks can undo blocks, and with them the agreement on a height. */
-function drawRules(seed: number, clusters: number): Pick<RunSpec, 'rules2From'> {
-  const later = clusters < 4 ? {} : { rules2From: 25 }
-  return new Random(seed * 1_024 + STREAM.rules).pick([{}, { rules2From: 1 }, later])
+/** One seed in eight begins with earlier rules, and most of those vote for later ones. */
+export function drawRules(seed: number, clusters: number): Pick<RunSpec, 'rules' | 'activation'> {
+  const random = new Random(seed * 1_024 + STREAM.rules)
+  if (!random.chance(1 / 8)) return { rules: KNOWN_RULES }
+  const rules = random.pick([1, 2, 3] as const)
+  // With fewer than four clusters, lost disks can undo blocks, and with them the agreement on a height.
+  if (clusters < 4 || random.chance(0.2)) return { rules }
+  return { rules, activation: { rules: random.pick([(rules + 1) as RulesVersion, KNOWN_RULES] as const), from: 25 } }
 }
 
 /** FL7: the blocks of a run are small, so half of the seeds name all of them. */

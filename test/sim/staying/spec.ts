@@ -1,6 +1,6 @@
 /** The network of a seed whose faults stay. */
 import { Random } from '../../support/world/random.ts'
-import { drawNames, type RunSpec } from '../run/spec.ts'
+import { drawNames, drawRules, type RunSpec } from '../run/spec.ts'
 import type { Ailment } from './ailments.ts'
 
 const STREAM = 1_023
@@ -67,6 +67,7 @@ function drawNetwork(seed: number): RunSpec {
     logHeightsKept: random.pick([8, 64]),
     appendEntries: 256,
     ...drawNames(seed),
+    ...drawRules(seed, clusters),
     // The defaults of a network.
     recoverAfterMs: 30_000,
     settleTimeMs: 60_000,

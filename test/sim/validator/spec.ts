@@ -2,7 +2,7 @@
 
 import { Random } from '../../support/world/random.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
-import type { RunSpec } from '../run/spec.ts'
+import { drawRules, type RunSpec } from '../run/spec.ts'
 
 const STREAM = 1_011
 /** What hosts and their links can suffer. */
@@ -36,6 +36,7 @@ export function drawValidatorSpec(seed: number): RunSpec {
     seed,
     validator: true,
     clusters: 1,
+    ...drawRules(seed, 1),
     nodes: random.pick([3, 3, 3, 4, 5]),
     majorities: random.pick([1, 1, 1, 0]),
     syncReplicas: 1,

@@ -26,7 +26,7 @@ async function callsOf(work: () => void): Promise<number> {
 }
 
 async function countNetwork(name: string, clusters: number): Promise<Record<string, number>> {
-  const world = new World({ clusters, nodes: 3, rules2From: 1, rules4: true, holdsBack: true })
+  const world = new World({ clusters, nodes: 3, holdsBack: true })
   const runUntil = (what: string, condition: () => boolean) => {
     if (!world.run(WAIT_MS_MAX, condition)) throw new Error(`${name}: timeout while waiting for ${what}`)
   }

@@ -8,8 +8,7 @@ import type { World } from './world.ts'
 
 /** Four founders and the hosts of the newcomer c5, which is not admitted yet. */
 export function changingWorld(options: Partial<WorldOptions> = {}): World {
-  const rules = { rules2From: 1, rules3: true, heartbeatBlockMs: 200 }
-  return smallWorld({ clusters: 4, nodes: 2, changes: [admit('c5')], ...rules, ...options })
+  return smallWorld({ clusters: 4, nodes: 2, changes: [admit('c5')], heartbeatBlockMs: 200, ...options })
 }
 
 /** Runs until a block has executed the change. Returns the first height at which it is in force. */

@@ -136,14 +136,14 @@ export class Edge {
   show(host: Host, { credential, reshape, memory }: ReturnType<typeof shownBy>): void {
     const { session, node } = host
     if (session === null) return
-    const lie = host.inventsView && memory?.view && { view: { ...memory.view, generation: 1e6 as Generation } }
-    const highest = memory?.hearsay ?? credential
+    const lie = host.inventsView && memory.view && { view: { ...memory.view, generation: 1e6 as Generation } }
+    const highest = memory.hearsay ?? credential
     const grant = highest && (openCredential(highest)?.grant ?? null)
-    const named = new Set([...(memory?.view?.members ?? []), ...(grant ? [grant] : [])].map((one) => one.node))
+    const named = new Set([...(memory.view?.members ?? []), ...(grant ? [grant] : [])].map((one) => one.node))
     const shown = {
       grant,
       reshape: reshape && payloadIn<Reshape>(reshape),
-      memory: memory && { ...memory, ...lie, promised: memory.promised && payloadIn<Offer>(memory.promised) },
+      memory: { ...memory, ...lie, promised: memory.promised && payloadIn<Offer>(memory.promised) },
       vouched: [...named].map((one) => registrationOf(this.#ports.hosts.get(one)!)),
     }
     this.#inOrder(`>${session}`, () => {

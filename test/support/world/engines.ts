@@ -193,7 +193,7 @@ export class Engines {
     const block = step === 'proposal' ? this.#random.pick(BLOCKS) : this.#random.pick([...BLOCKS, null])
     const content = sha256(Buffer.from(`${step} ${block}`))
     const date = Uint8Array.of(1, this.#random.integer(200))
-    const ask = { height, round: this.#random.integer(4), step, content, block, date, mayKeepRound: true }
+    const ask = { height, round: this.#random.integer(4), step, content, block, date }
     if (asks.alive && !asks.frozen && !this.behind.has(asks)) this.#run(asks, this.#process(asks).gate.answer(ask))
   }
 

@@ -4,6 +4,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { ClusterId, Ms, NetworkId, NodeId, SiteId } from '@baton/shared/base/ids'
 import type { Application } from '@baton/shared/core/chain/application'
 import { LAN_TIMEOUTS } from '@baton/shared/core/chain/consensus/timeouts'
+import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'
 import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -36,12 +37,10 @@ export interface WorldOptions extends Plan {
   readonly policy?: Partial<ClusterPolicy>
   /** This many clusters, counted from the first, are their own arbiter (MJ1). They need at least three nodes. */
   readonly majorities?: number
-  /** Version 2 of the rules begins with the first block, or at this height, for which the owners vote; default: never. */
-  readonly rules2From?: number
-  /** The version that begins then is 3, which includes version 2. */
-  readonly rules3?: boolean
-  /** It is 4. */
-  readonly rules4?: boolean
+  /** The version of the ledger rules in the genesis. Default: the newest. */
+  readonly rules?: RulesVersion
+  /** `World.vote` makes the owners vote for this. */
+  readonly activation?: Activation | undefined
   /** Of the ledger. */
   readonly settings?: Genesis['settings']
   /** Replaces defaults of the directory's audit policy. */
@@ -75,11 +74,18 @@ export interface WorldOptions extends Plan {
   readonly tamper?: (host: Host, to: NodeId, message: PeerMessage) => PeerMessage | null
 }
 
+/** A later version of the ledger rules, and its first height. */
+export interface Activation {
+  readonly rules: RulesVersion
+  readonly from: number
+}
+
 const BUCKETS = 256
 /** So that the small states of these worlds split and merge under version 4 of the rules. */
 const SPLIT_ABOVE = 1
 
 export function genesisOf(options: WorldOptions): Genesis {
+  const { rules = KNOWN_RULES } = options
   const policy = {
     heartbeatMs: 50,
     suspectAfterMs: 500,
@@ -98,7 +104,7 @@ export function genesisOf(options: WorldOptions): Genesis {
     createdAt: '2026-01-01T00:00:00Z',
     authorityKeys: [],
     application: 'records-and-transfers',
-    ...(options.rules2From === 1 ? { rules: rulesOf(options) } : {}),
+    ...(rules === 1 ? {} : { rules }),
     ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
     ...(options.settings === undefined ? {} : { settings: options.settings }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
@@ -163,9 +169,4 @@ export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
     },
     timeouts: LAN_TIMEOUTS,
   }
-}
-
-/** The version that begins at `rules2From`. */
-export function rulesOf({ rules3, rules4 }: Pick<WorldOptions, 'rules3' | 'rules4'>): 2 | 3 | 4 {
-  return rules4 === true ? 4 : rules3 === true ? 3 : 2
 }

@@ -24,7 +24,7 @@ export function putTransaction(
 ): SignedTransaction {
   const head = { network, sender: keyOf(sender), nonce }
   const action = { kind: 'put', ...put } as const
-  const pair = { ...action, key: `${put.key}/pair` }
+  const pair = { ...action, key: `${put.key}/pair`, value: 'v' }
   const transaction =
     until === null ? { ...head, action } : { ...head, genesis: GENESIS_HASH, until, actions: [action, pair] }
   return withoutSignature(transaction)

@@ -30,7 +30,7 @@ import { WorldMembers } from './members.ts'
 import { WorldMembership } from './membership.ts'
 import { WorldMoves } from './moves.ts'
 import { namedBlocksOf } from './named-blocks.ts'
-import { genesisOf, originOf, ownerOf, rulesOf, siteOf, type WorldOptions } from './network.ts'
+import { type Activation, genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
 import { clusterCount } from './plan.ts'
@@ -74,9 +74,8 @@ export class World {
   readonly #edge: Edge
   readonly #majorities: Majorities
   readonly #workload: Random
-  readonly #rules2From: number
-  readonly #rules: number
-  /** Version 2 never begins if every master restarts before these are executed. */
+  readonly #activation: Activation | undefined
+  /** The later rules never begin if every master restarts before these are executed. */
   readonly #votes: Hash[] = []
   #submitted = 0
   /** A node that stops on an assertion of the core does not count as a breach. Set while a defect is planted on purpose. */
@@ -88,8 +87,7 @@ export class World {
     const stream = (of: number) => new Random((options.seed ?? 1) * 16 + of)
     const [network, disk, workload, toDirectory, checks] = [stream(1), stream(2), stream(3), stream(7), stream(10)]
     this.#workload = workload
-    this.#rules2From = options.rules2From ?? Number.POSITIVE_INFINITY
-    this.#rules = rulesOf(options)
+    this.#activation = options.activation
     this.#failsQuietly = options.failsQuietly ?? false
     this.#signs = options.signs ?? false
     this.genesis = genesisOf(options)
@@ -326,7 +324,8 @@ export class World {
     this.#submitted += 1
     const nonce = `${key}-${this.#submitted}-${this.#workload.integer(1e9)}`
     const { disk } = [...this.hosts.values()].reduce((a, b) => (b.disk.tip > a.disk.tip ? b : a))
-    const begun = disk.tip + 1 >= this.#rules2From && this.#votes.every((id) => disk.transactions.has(id))
+    const format2From = this.genesis.rules === undefined ? (this.#activation?.from ?? Infinity) : 1
+    const begun = disk.tip + 1 >= format2From && this.#votes.every((id) => disk.transactions.has(id))
     const until = this.#submitted % 2 === 0 && begun ? ((disk.tip + 10_000) as Height) : null
     const signed = putTransaction(this.genesis.network, this.host(node).node, nonce, { key, value }, until)
     this.resubmit(signed)
@@ -335,10 +334,10 @@ export class World {
 
   /** The owners of all clusters vote for the next version of the rules (LE19). */
   vote(): void {
-    const from = this.#rules2From
-    if (from === 1 || from === Number.POSITIVE_INFINITY) return
+    if (this.#activation === undefined) return
+    const { rules, from } = this.#activation
     for (const { cluster } of this.genesis.clusters) {
-      const vote = { key: `rules/${this.#rules}/${cluster}`, value: String(from) }
+      const vote = { key: `rules/${rules}/${cluster}`, value: String(from) }
       const signed = putTransaction(this.genesis.network, ownerOf(cluster), cluster, vote)
       this.#votes.push(signed.id)
       this.resubmit(signed)

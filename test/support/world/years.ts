@@ -43,8 +43,6 @@ export class Years {
       clusters: 4,
       nodes: 3,
       majorities: 1,
-      rules2From: 1,
-      rules4: true,
       heartbeatBlockMs: 500,
       policy: { settleTimeMs: POLICY_DEFAULTS.settleTimeMs },
       settings: { 'unknown-bytes': QUOTA_BYTES },

@@ -15,7 +15,7 @@ import { testInbox } from './test-inbox.ts'
 
 /** It has written its proposal, and the disk syncs. */
 async function proposing(transactions = 0) {
-  const world = new World({ clusters: 1, nodes: 1, rules2From: 1 })
+  const world = new World({ clusters: 1, nodes: 1 })
   expect(world.run(10_000, () => world.masterOf('c1')?.state.consensus.kind === 'waiting')).toBe(true)
   const host = world.masterOf('c1')!
   const syncs: PromiseWithResolvers<void>[] = []

@@ -49,8 +49,8 @@ test('[NW6] a corrected clock dates blocks again', () => {
   expect(world.host('c1-n1').state.heights.dating).toMatchObject({ refused: 0, resting: 0 })
 })
 
-test('[NW6] a chain that is already dated ahead goes on with that date, without lost rounds', () => {
-  const world = settledWorld({ nodes: 2 })
+test('[NW6] before version 4, a chain that is already dated ahead goes on with that date, without lost rounds', () => {
+  const world = settledWorld({ nodes: 2, rules: 3 })
   for (const cluster of ['c1', 'c2', 'c3', 'c4']) setClocks(world, cluster, YEAR_MS)
   const ahead = nextBlocks(world, 4).at(-1)!.time
   expect(ahead).toBeGreaterThan(YEAR_MS)
@@ -61,7 +61,8 @@ test('[NW6] a chain that is already dated ahead goes on with that date, without 
 })
 
 test('[NW6] members whose clocks are behind join the others when more than two thirds accept the date', () => {
-  const world = settledWorld({ nodes: 2 })
+  // Under version 4, a member that is a year behind proposes its own date, and loses that round.
+  const world = settledWorld({ nodes: 2, rules: 3 })
   for (const cluster of ['c1', 'c2', 'c3']) setClocks(world, cluster, YEAR_MS)
   const blocks = nextBlocks(world, 12)
   expect(blocks.at(-1)!.time).toBeGreaterThan(YEAR_MS)
@@ -119,7 +120,7 @@ test('[NW6] a member that insists on a far date never gets it, also while the ot
 })
 
 test('[NW6] a chain with a wrong date gets the right one when version 4 of the rules begins', () => {
-  const world = settledWorld({ nodes: 2, rules2From: 30, rules4: true })
+  const world = settledWorld({ nodes: 2, rules: 1, activation: { rules: 4, from: 30 } })
   for (const cluster of ['c1', 'c2', 'c3', 'c4']) setClocks(world, cluster, YEAR_MS)
   nextBlocks(world, 2)
   for (const cluster of ['c1', 'c2', 'c3', 'c4']) setClocks(world, cluster, 0)
@@ -130,7 +131,7 @@ test('[NW6] a chain with a wrong date gets the right one when version 4 of the r
 })
 
 test('[NW6] under version 4, a member whose clock is a year behind does not take the date back', () => {
-  const world = settledWorld({ nodes: 2, rules2From: 1, rules4: true })
+  const world = settledWorld({ nodes: 2 })
   for (const cluster of ['c2', 'c3', 'c4']) setClocks(world, cluster, YEAR_MS)
   nextBlocks(world, 4)
   const blocks = nextBlocks(world, 48)

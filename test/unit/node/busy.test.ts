@@ -45,9 +45,9 @@ test('[EL11] a block that takes seconds to execute costs no master and no standb
 })
 
 test('[EL11] a proposer closes its block in time when transactions are slow', () => {
-  const world = settledWorld({ nodes: 2, rules2From: 1, sliceMs: 10 })
+  const world = settledWorld({ nodes: 2, sliceMs: 10 })
   const since = world.now
-  submitsUntilAcknowledged(world, 100)
+  submitsUntilAcknowledged(world, 150)
   const decided = world
     .host('c1-n1')
     .events.flatMap(({ at, event }) => (at > since && event.kind === 'decided' ? [event] : []))
@@ -69,7 +69,7 @@ test('[EL11] between two slices, the state is that of the tip', () => {
 })
 
 test('[EL11] a master that tries a block for long neither times out nor fetches what the others have decided meanwhile', () => {
-  const world = settledWorld({ nodes: 2, rules2From: 1, sliceMs: 0.01 })
+  const world = settledWorld({ nodes: 2, sliceMs: 0.01 })
   const height = world.host('c1-n1').store.tip() + 1
   submit(world, 20)
   const trying = () => [...world.hosts.values()].find(({ state }) => state.heights.paused?.kind === 'trying')
@@ -87,7 +87,7 @@ test('[EL11] a master that tries a block for long neither times out nor fetches 
 
 /** A master in the middle of a trial, and the proposal that it tries. */
 function inTrial() {
-  const world = settledWorld({ nodes: 2, rules2From: 1, sliceMs: 0.01 })
+  const world = settledWorld({ nodes: 2, sliceMs: 0.01 })
   submit(world, 20)
   const trying = () => [...world.hosts.values()].find(({ state }) => state.heights.paused?.kind === 'trying')
   expect(world.run(1_000, () => trying() !== undefined)).toBe(true)
@@ -132,7 +132,7 @@ function slowStandby() {
   standby.slowness.sliceMs = 9
   const isBusyUntil = (ms: number, done: () => boolean) =>
     world.run(ms, () => {
-      if (master.mempool.size === 0) submit(world, 10)
+      if (master.mempool.size === 0) submit(world, 6)
       return done()
     })
   return { world, master, standby, isBusyUntil }

@@ -105,7 +105,7 @@ describe('slow hosts under load', () => {
       expect(world.run(60_000, () => stateOf(world).chain.tip.height >= height)).toBe(true)
       return 40 - world.host('c1-n1').mempool.size
     }
-    const options = { rules2From: 1, sliceMs: 0.01 }
+    const options = { sliceMs: 0.01 }
     const loaded = masters(options)
     slowDown(loaded, 300)
     blocks(loaded, 5)

@@ -10,7 +10,7 @@ import { settledWorld, submitsUntilAcknowledged } from '../../support/world/sett
 import { bundleTransaction } from '../../support/world/transactions.ts'
 
 test('[LE36] a proposer that takes what no quota pays for loses its turns, and the others drop the transaction', () => {
-  const world = settledWorld({ nodes: 2, rules2From: 1, rules4: true })
+  const world = settledWorld({ nodes: 2 })
   const refusal = { ok: false, code: 'QUOTA_EXCEEDED', why: '' } as const
   const { application } = world
   for (const node of ['c1-n1', 'c2-n1', 'c3-n1']) {
@@ -34,7 +34,7 @@ test('[LE36] a proposer that takes what no quota pays for loses its turns, and t
 })
 
 test('[LE38] a node without the agreed module is not elected, and executes no block that needs it', () => {
-  const world = settledWorld({ nodes: 2, rules2From: 1, rules4: true })
+  const world = settledWorld({ nodes: 2 })
   const action = { kind: 'vote-application', module: 'a'.repeat(64) as Hash, from: 8 as Height } as const
   for (const { ownerKeys } of world.genesis.clusters) {
     world.resubmit(bundleTransaction(world.genesis.network, ownerKeys[0]!, 'n', [action], 1_000 as Height))

@@ -19,7 +19,7 @@ class DropsAll extends Random {
 
 test('[RT7, RG6] a node whose next block all peers have dropped takes a state as recovering master, and ends the recovery', () => {
   useLimits({ blocksKept: 2 })
-  const world = worldToRecover({ clusters: 4, rules2From: 1 })
+  const world = worldToRecover({ clusters: 4 })
   const counts = playRetention(world, new DropsAll(0))
   loseSyncSet(world)
   for (let n = 0; n < 100; n++) world.after(n * 100, () => world.submit('c2-n1', `later-${n}`))
