@@ -17,7 +17,7 @@ export interface SimArguments {
   readonly hours: number | null
   readonly jobs: number
   readonly every: number
-  readonly sample: number | null
+  readonly part: readonly [part: number, of: number]
   readonly only: readonly string[] | null
   readonly json: boolean
   readonly corpus: boolean
@@ -32,7 +32,7 @@ const OPTIONS = {
   hours: { type: 'string' },
   jobs: { type: 'string' },
   every: { type: 'string' },
-  sample: { type: 'string' },
+  part: { type: 'string', default: '1/1' },
   only: { type: 'string' },
   network: { type: 'string' },
   without: { type: 'string' },
@@ -73,7 +73,7 @@ export function readArguments(args: readonly string[]): SimArguments {
     hours: hours(values.hours),
     jobs: whole('jobs', values.jobs, 1) ?? availableParallelism(),
     every: whole('every', values.every, 1) ?? 1,
-    sample: whole('sample', values.sample, 1),
+    part: fractionOf(values.part),
     only: names('only', values.only, new Set(MUTANTS.map(({ name }) => name))),
     json: values.json,
     corpus: !values['no-corpus'],
@@ -114,6 +114,13 @@ function networkOf(value: string): readonly [number, number] {
   const [clusters = 0, nodes = 0] = /^([1-7])x([1-5])$/.exec(value)?.slice(1).map(Number) ?? []
   if (clusters === 0) throw new UsageError(`--network ${value}: needs 1 to 7 clusters x 1 to 5 nodes, for example 4x3`)
   return [clusters, nodes]
+}
+
+function fractionOf(value: string): readonly [number, number] {
+  const [part = 0, of = 0] = /^(\d+)\/(\d+)$/.exec(value)?.slice(1).map(Number) ?? []
+  if (part < 1 || part > of)
+    throw new UsageError(`--part ${value}: needs a part and the number of parts, for example 1/4`)
+  return [part, of]
 }
 
 function whole(option: string, value: string | undefined, least: number): number | null {

@@ -3,9 +3,10 @@ import { readArguments, type SimArguments, UsageError } from './arguments.ts'
 import { runCampaign } from './campaign.ts'
 import { printCorpusHashes } from './corpus-hashes.ts'
 import { tryAllLinks } from './links/try-all.ts'
-import { runMutants, sampleOf } from './mutants/run-mutants.ts'
+import { partOf, runMutants } from './mutants/run-mutants.ts'
 import { mutantTable } from './mutants/table.ts'
 import { replay } from './replay.ts'
+import { shortfallsOf } from './report/shortfalls.ts'
 import { tableOf } from './report/table.ts'
 import { USAGE } from './usage.ts'
 
@@ -35,7 +36,7 @@ async function main(asked: SimArguments): Promise<number> {
     case 'links':
       return tryAllLinks({ every: asked.every, json })
     case 'mutants': {
-      const only = asked.only ?? (asked.sample === null ? null : sampleOf(asked.sample, first))
+      const only = asked.only ?? partOf(asked.part)
       const report = await runMutants({ only, jobs, seedsMax: seeds, command })
       console.log(json ? JSON.stringify(report) : mutantTable(report))
       return report.escaped.length + report.baseline.broken.length === 0 ? 0 : 1
@@ -44,7 +45,9 @@ async function main(asked: SimArguments): Promise<number> {
       const twiceEvery = asked.twiceAll ? 1 : 20
       const report = await runCampaign({ first, seeds, hours, jobs, overrides, corpus, twiceEvery, command })
       console.log(json ? JSON.stringify(report) : tableOf(report))
-      return report.violations.length === 0 ? 0 : 1
+      const shortfalls = shortfallsOf(report, overrides)
+      for (const line of shortfalls) console.error(line)
+      return report.violations.length + shortfalls.length === 0 ? 0 : 1
     }
   }
 }

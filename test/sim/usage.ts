@@ -22,7 +22,7 @@ What is run:
   --no-liveness, --no-corpus      leaves out that part
   --twice-all                     runs every seed twice (default: one in 20); both runs must have the same hash
   --only NAME,NAME                only these mutants
-  --sample N                      N mutants, chosen by the number in --first
+  --part 1/4                      only this part of the mutants
   --every N                       with --links: one combination in N
 
 How:

@@ -13,7 +13,7 @@ import type { Mutant } from './mutant.ts'
 import { planted } from './planting.ts'
 
 export interface MutantOptions {
-  readonly only: readonly string[] | null
+  readonly only: readonly string[]
   readonly jobs: number
   readonly seedsMax: number
   readonly command: string
@@ -45,15 +45,13 @@ export interface MutantReport {
 /** Far from the seeds of the corpus and of the campaigns. */
 const FIRST_SEED = 500_001
 
-/** Consecutive mutants of the list, from a place that the seed chooses. */
-export function sampleOf(count: number, seed: number): readonly string[] {
-  const names = MUTANTS.map(({ name }) => name)
-  const start = seed % names.length
-  return Array.from({ length: Math.min(count, names.length) }, (_, n) => names[(start + n) % names.length]!)
+/** Parts 1 to `of` have each mutant once. Neighbours in the list take about equally long, so they go to different parts. */
+export function partOf([part, of]: readonly [number, number]): readonly string[] {
+  return MUTANTS.filter((_, at) => at % of === part - 1).map(({ name }) => name)
 }
 
 export async function runMutants({ only, jobs, seedsMax, command }: MutantOptions): Promise<MutantReport> {
-  const chosen = MUTANTS.filter(({ name }) => only === null || only.includes(name))
+  const chosen = MUTANTS.filter(({ name }) => only.includes(name))
   const sound = await bundle(planted({ patches: [] }))
   const pool = new Pool(sound.path)
   const baseline = new Baseline(pool)
@@ -132,6 +130,7 @@ function* tasks(
     const overrides = {
       liveness: stalls,
       changes: ofChanges,
+      hasRival: false,
       givingUp,
       validator,
       staying: staying !== undefined,

@@ -1,9 +1,9 @@
 /** Liveness mode: part of the network is repaired, the rest stays broken, and the network must make progress within a time limit. */
 
-import type { ClusterId } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import { faultsTolerated } from '@baton/shared/base/quorum'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
-import { awaitsFallback } from '@baton/shared/core/node/recovery/ending'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { isLeading } from '@baton/shared/core/node/state'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
@@ -116,16 +116,35 @@ function waitsForAnOperator(world: World, away: Away, since: number, late = fals
     if (isTraitor(world, cluster) || away.clusters.has(cluster)) return false
     return registry.status === 'founded' && registry.recovery !== null
   })
-  const faulty = [...recovering, ...liars(world), ...away.clusters]
-  if (recovering.length === 0 || tolerates(votersOf(world), faulty)) return false
+  const absent = [...liars(world), ...away.clusters]
+  if (recovering.length === 0 || tolerates(votersOf(world), [...recovering, ...absent])) return false
+  const hasQuorum = tolerates(votersOf(world), absent)
   return recovering.every((cluster) => {
     const master = world.masterOf(cluster)
     if (master === null) return late
-    if (awaitsFallback(master.state, master.clock.now())) return false
+    if (hasQuorum && logsSuffice(world, master)) return false
     return master.events.some(({ at, event }) => {
       return at >= since && event.kind === 'recovery-stuck'
     })
   })
+}
+
+/**
+ * RC3, judged by the true disks, so that a master that wrongly gives up cannot excuse itself: a running node of the mark has every held entry,
+ * and either all nodes of the mark do, or the cluster may fall back.
+ */
+function logsSuffice(world: World, { cluster, state: { config } }: Host): boolean {
+  const {
+    syncSet,
+    short = [],
+    needsAll,
+  } = (world.authorities.get(cluster)!.state.registry as FoundedRegistry).recovery!.lastClean
+  const keepers = world.watch.assumption.keepersOf(cluster)
+  const isKept = (node: NodeId) => keepers.some((host) => host.node === node && host.alive)
+  const { recovery, durability } = world.policies.newest(cluster).policy
+  const maySignAlone = config.signs === true && durability !== 'required' && clustersOf(world).length > 1
+  const mayFallBack = recovery === 'automatic' && needsAll !== true && !maySignAlone
+  return syncSet.some(isKept) && (mayFallBack || [...syncSet, ...short].every(isKept))
 }
 
 function lacksHeir(world: World, cluster: ClusterId): boolean {

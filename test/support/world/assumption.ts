@@ -45,6 +45,12 @@ export class Assumption {
     return syncSets.every((syncSet) => syncSet.some(keeps)) && this.#markSurvives(host, registry)
   }
 
+  /** The hosts that had all held entries when the last recovery began, and have lost no disk since. */
+  keepersOf(cluster: ClusterId): readonly Host[] {
+    const keepers = [...(this.#marks.get(cluster)?.keepers ?? [])]
+    return keepers.filter(([host, lostDisks]) => host.lostDisks === lostDisks).map(([host]) => host)
+  }
+
   sends({ cluster, node }: Host, send: NodeSend): void {
     if (send.kind === 'reshape') {
       this.#note(cluster, { generation: send.token.generation, version: send.version, syncSet: () => send.syncSet })
@@ -92,7 +98,7 @@ export class Assumption {
     if (recovery === null) return true
     const mark = this.#marks.get(host.cluster)
     if (![...recovery.lastClean.syncSet, ...(mark?.nodes ?? [])].includes(host.node)) return true
-    return [...(mark?.keepers ?? [])].some(([other, lostDisks]) => other !== host && other.lostDisks === lostDisks)
+    return this.keepersOf(host.cluster).some((other) => other !== host)
   }
 
   #hasAllHeld(host: Host): boolean {
