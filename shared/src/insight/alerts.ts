@@ -442,8 +442,8 @@ const TABLE = {
   },
   'api-name-unknown': {
     ...WARNING,
-    fix: ['fix-setting'],
-    setting: 'api.names',
+    // Not `fix-setting`: any client can cause it, and must not stop a roll with that.
+    fix: ['decide'],
     meaning:
       'A client has used an unknown host name for the API. Without `api.names`, the node accepts any name, so a web page in a browser could reach it.',
     remedy: 'List the right names in `api.names`, and restart the node. It then refuses all others.',
