@@ -87,6 +87,8 @@ export interface ControlLink {
   stop(): Promise<void>
   /** True between `onUp` and `onDown`. */
   readonly connected: boolean
+  /** RG14: where the open session was requested, and the challenge that it has answered. */
+  readonly session?: { readonly url: string; readonly challenge: string } | undefined
   /** From a report to its answer, without the time in queues. Null without a session, and until its first reports are answered. */
   readonly roundTripMs: number | null
   /** Why the last session, or the last attempt to open one, has ended. Missing while connected. */

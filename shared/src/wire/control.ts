@@ -16,6 +16,17 @@ export const CONTROL_PROTOCOL = { min: 6, max: 6 } as const
 /** RG14: an own control plane adds this header to its answers while its disk is nearly full. The value is the number of free bytes. */
 export const DISK_LOW_HEADER = 'baton-disk-low'
 
+/**
+ * RG14: marks a request for a session as a probe, and names the challenge of the session that the node has. The authority answers with one
+ * `Probed`, and closes the socket. That of 0.6.0 sends a challenge instead.
+ */
+export const PROBE_HEADER = 'baton-probe'
+
+export interface Probed {
+  /** Whether this registry has that session. */
+  readonly hasSession: boolean
+}
+
 /** From the authority to a node. */
 export type FromAuthority =
   | {

@@ -12,6 +12,7 @@ import { asAdmitted, memberIn, newestSet } from '@baton/shared/formats/members/m
 import type { OrderView } from '@baton/shared/formats/registry-view'
 import type { AccessToken } from '@baton/shared/formats/statements/types'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
+import { PROBE_HEADER } from '@baton/shared/wire/control'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
 import { claimForGenesis, clusterOfDatabase, isClaimed, keepCluster } from '../adapters/database-owner.ts'
@@ -75,7 +76,9 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
     const authority = await this.#asked(new URL(request.url).pathname.split('/').at(-1) as ClusterId)
     if (!authority.ok) return errorAnswer(authority.code, authority.why)
     const { 0: client, 1: server } = new WebSocketPair()
-    authority.value.accept(server, sourceOf(request))
+    const probed = request.headers.get(PROBE_HEADER)
+    if (probed === null) authority.value.accept(server, sourceOf(request))
+    else authority.value.answerProbe(server, probed)
     // Cloudflare adds this header itself; other runtimes may not.
     const headers = { date: new Date().toUTCString() }
     return new Response(null, { status: 101, webSocket: client, headers })

@@ -7,6 +7,7 @@ import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import { reportEveryMs } from '@baton/shared/core/node/results/reporting'
 import { policiesOf } from '@baton/shared/trust/policy-changes'
 import type { ControlLink } from '@baton/shared/wire/control-link'
+import { IdentityClient } from '../../setup/identity/identity-client.ts'
 import type { Engine } from '../engines/engine.ts'
 import { ClockWatch } from '../host/clock-watch.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -106,7 +107,13 @@ export function openMastership(
   reportResults(node, control, everyMs)
   reportFindings(node, control, everyMs())
   pollMasters(node, control)
-  if (config.authorityUrl !== null && arbiterNode === null) watchControlPlane(node, config.authorityUrl, control)
+  const { authorityUrl } = config
+  if (authorityUrl !== null && arbiterNode === null) {
+    const atAddress = new IdentityClient(authorityUrl, config.genesis.network)
+    watchControlPlane(node, authorityUrl, control, async () =>
+      membership.takeNotices(await atAddress.notices(), authorityUrl),
+    )
+  }
 
   // A carrier waits for the control plane, which must not hold up the link.
   const inBackground = (from: NodeId, handled: Promise<void>) =>

@@ -1,9 +1,11 @@
 import { once } from 'node:events'
+import { createServer as createPlainServer } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
-import { DISK_LOW_HEADER } from '@baton/shared/wire/control'
-import { expect, onTestFinished, test } from 'vitest'
+import { DISK_LOW_HEADER, PROBE_HEADER } from '@baton/shared/wire/control'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { WebSocketServer } from 'ws'
 import {
   probeControlPlane,
   watchControlPlane,
@@ -58,10 +60,34 @@ test('[RG14] the alert needs two failed connections in a row, beside a session t
   expect(raised).toEqual([false, true, false, false, false, false])
 })
 
-function watched(url: string, control: { readonly connected: boolean }) {
+test.each([
+  ['nothing', { hasSession: true }, null, 0],
+  ['nothing at an authority of 0.6.0', { t: 'challenge' }, null, 0],
+  ['another registry, and fetches its notices', { hasSession: false }, 'another registry', 2],
+  ['a proxy that passes no WebSocket', null, 'passes WebSockets', 0],
+])('[RG14] on the way of a session, the probe finds %s', async (_, answer, why, fetches) => {
+  const server = createPlainServer((_request, response) => response.end(JSON.stringify(HEALTH)))
+  onTestFinished(() => void server.close())
+  if (answer !== null)
+    new WebSocketServer({ server }).on('connection', (socket, { headers }) => {
+      if (headers[PROBE_HEADER] === 'answered') socket.send(JSON.stringify(answer))
+      socket.close()
+    })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const [session, fetchNotices] = [{ url: `ws://${address}`, challenge: 'answered' }, vi.fn(async () => {})]
+  const { probe, alert } = watched(`http://${address}`, { connected: true, session }, fetchNotices)
+  await probe()
+  expect(alert()).toBeNull()
+  await probe()
+  expect(alert()).toEqual(why && expect.stringContaining(why))
+  expect(fetchNotices).toHaveBeenCalledTimes(fetches)
+})
+
+function watched(url: string, control: Parameters<typeof watchControlPlane>[2], fetchNotices = async () => {}) {
   const hooks: (() => unknown)[] = []
   const add = (_: unknown, hook: () => unknown) => hooks.push(hook)
   const node = { job: add, alert: add, notices: { trust: { ...EXPECTED, members: EXPECTED } } }
-  watchControlPlane(node as never, url, control)
+  watchControlPlane(node as never, url, control, fetchNotices)
   return { probe: hooks[0]!, alert: hooks[1]! }
 }

@@ -14,6 +14,7 @@ import { whyFormer } from '@baton/shared/core/membership/standing'
 import type { OrderView } from '@baton/shared/formats/registry-view'
 import { verifyAccessToken } from '@baton/shared/trust/access-token'
 import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
+import type { Probed } from '@baton/shared/wire/control'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { EventLog } from '../../adapters/event-log.ts'
 import { writeMeta } from '../../adapters/meta.ts'
@@ -224,6 +225,14 @@ export class Authority {
 
   accept(socket: WebSocket, source: string): void {
     this.#entrance.challenge(socket, source)
+  }
+
+  /** RG14. It stores nothing, and sets no alarm. */
+  answerProbe(socket: WebSocket, challenge: string): void {
+    const probed: Probed = { hasSession: this.#parts.sockets.open().some((session) => session.challenge === challenge) }
+    socket.accept()
+    socket.send(JSON.stringify(probed))
+    socket.close(CLOSE.normal)
   }
 
   /** Resolves when the frame has been processed. */

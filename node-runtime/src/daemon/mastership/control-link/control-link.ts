@@ -82,6 +82,15 @@ class WebSocketControlLink implements ControlLink {
     return this.#up
   }
 
+  get session(): ControlLink['session'] {
+    const challenge = this.#up ? this.#session?.challenge : null
+    return challenge ? { url: this.#sessionUrl, challenge } : undefined
+  }
+
+  get #sessionUrl(): string {
+    return this.#url('session').replace(/^http/, 'ws')
+  }
+
   get whyDown(): string | undefined {
     return this.#whyDown
   }
@@ -186,7 +195,7 @@ class WebSocketControlLink implements ControlLink {
     const welcome = this.#welcomes + 1
     const askedAt = this.#options.clock.now()
     this.#session = new Session(
-      this.#url('session').replace(/^http/, 'ws'),
+      this.#sessionUrl,
       identity,
       {
         onChallenge: (challenge) => handler.onChallenge(challenge),

@@ -4,14 +4,16 @@ import type { DetailedPeerCertificate } from 'node:tls'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { DISK_LOW_HEADER } from '@baton/shared/wire/control'
+import type { ControlLink } from '@baton/shared/wire/control-link'
 import * as z from 'zod'
 import { describeAnswer } from '../../../platform/http/coded-answer.ts'
 import { exchange, failureOf } from '../../../platform/http/http-exchange.ts'
 import type { Node } from '../../node.ts'
 import { HANDSHAKE_MS_MAX } from './constants.ts'
+import { probeSession } from './probe-session.ts'
 
 export interface Risk {
-  readonly what: 'connection' | 'certificate' | 'disk'
+  readonly what: 'connection' | 'registry' | 'certificate' | 'disk'
   readonly why: string
 }
 
@@ -64,23 +66,31 @@ function expiries(leaf: DetailedPeerCertificate): readonly Risk[] {
   })
 }
 
-/** Without a session, `authority-down` says why no connection can be made. */
+/**
+ * Without a session, `authority-down` says why no connection can be made.
+ * @param fetchNotices owners send them to the address, and so may miss the registry that this node has its session with
+ */
 export function watchControlPlane(
   { job, alert, notices }: Node,
   url: string,
-  control: { readonly connected: boolean },
+  control: Pick<ControlLink, 'connected' | 'session'>,
+  fetchNotices: () => Promise<unknown>,
 ): void {
   let risks: readonly Risk[] = []
   let failures = 0
+  const mayPass = ({ what }: Risk) => what === 'connection' || what === 'registry'
   job({ everyMs: () => LIMITS.probeEveryMs * (0.75 + Math.random() / 2), firstMs: 3 * AGAIN_MS }, async () => {
     const { members, authorityKeys } = notices.trust
-    risks = await probeControlPlane(url, { genesis: members.genesis, authorityKeys })
-    failures = control.connected && risks.some(({ what }) => what === 'connection') ? failures + 1 : 0
+    const found = await probeControlPlane(url, { genesis: members.genesis, authorityKeys })
+    const { session } = control
+    risks = session === undefined || found.some(mayPass) ? found : [...found, ...(await probeSession(session))]
+    failures = control.connected && risks.some(mayPass) ? failures + 1 : 0
+    if (risks.some(({ what }) => what === 'registry')) await fetchNotices().catch(() => undefined)
     // The end of a certificate is known days ahead, and each probe is a request that Cloudflare bills.
     return risks.some(({ what }) => what !== 'certificate') ? AGAIN_MS : undefined
   })
   alert('failover-at-risk', () => {
-    const lasting = risks.filter(({ what }) => what !== 'connection' || (failures > 1 && control.connected))
+    const lasting = risks.filter((risk) => !mayPass(risk) || (failures > 1 && control.connected))
     return lasting.map(({ why }) => why).join('; ') || null
   })
 }

@@ -94,6 +94,10 @@ export class Session {
     this.#webSocket.on('close', (code, reason) => this.end(`closed by the authority (${code} ${reason})`))
   }
 
+  get challenge(): string | null {
+    return this.#challenge
+  }
+
   send(message: ToAuthority): boolean {
     if (this.#ended || this.#webSocket.readyState !== WebSocket.OPEN) return false
     if (this.#webSocket.bufferedAmount > QUEUE_BYTES) {

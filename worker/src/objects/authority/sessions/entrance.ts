@@ -118,7 +118,7 @@ export class Entrance {
     )
     if (taken.rejected !== undefined) return this.refuse(socket, taken.rejected.code, taken.rejected.why, node)
     const opened = { phase: 'open', id, node, openedAt: clock.wallNow(), protocol, shown: false } as const
-    this.#parts.sockets.keep(socket, { ...opened, instance, source })
+    this.#parts.sockets.keep(socket, { ...opened, instance, source, challenge })
     const graceMs = Math.max(0, this.#policy().startupGraceMs - (clock.now() - decider.state.hearing.startedAt))
     await this.#parts.outbox.deliver(taken, (state) => {
       this.#parts.sockets.welcome(id, { t: 'welcome', state, masters, graceMs, site: deployedSite() })

@@ -33,6 +33,8 @@ export type Attachment =
       /** ID9: the process of the node, and its source address. */
       readonly instance: ProcessInstance
       readonly source: string
+      /** RG14: the one that the session has answered. A probe names it. */
+      readonly challenge: string
     }
 
 export const CLOSE = {
