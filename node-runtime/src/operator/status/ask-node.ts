@@ -46,8 +46,11 @@ export interface Told {
 const ANSWER_MS = 2_000
 const PROBE_MS = 400
 
+const OBJECTS = ['chain', 'blocks', 'rules', 'application', 'policy', 'members', 'lastDay', 'disk']
 const problemsSchema = listOf(z.object({ code: z.string(), why: z.string() }))
-/** What the row of a node needs. */
+const anyObject = z.looseObject({})
+const anyList = listOf(anyObject)
+/** What the commands read without a further check. Any member's node may answer, and must not make them fail. */
 const rowSchema = z.object({
   status: z.object({
     cluster: z.string(),
@@ -56,8 +59,12 @@ const rowSchema = z.object({
     height: z.number(),
     site: z.string().default('-'),
     syncSet: listOf(z.string()).default([]),
+    pendingAlerts: listOf(z.string()),
+    peers: z.looseObject({ unreached: anyList }),
+    links: z.looseObject({ relays: anyList, relayed: anyList }),
+    ...Object.fromEntries(OBJECTS.map((field) => [field, anyObject])),
   }),
-  health: z.object({ reasons: problemsSchema, warnings: problemsSchema.optional() }),
+  health: z.object({ reasons: problemsSchema, warnings: problemsSchema }),
 })
 
 /** @throws BatonError BAD_REQUEST when `url` is no address */

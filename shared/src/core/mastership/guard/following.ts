@@ -92,9 +92,9 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
  * honest master has all of them, so this master runs from an old disk. This log may be the last copy. If it were cut, the master could hold
  * and release a vote that contradicts the lost one.
  *
- * So this node keeps its log, and acknowledges nothing more to that process. It is required, so the master can hold nothing, and stalls.
- * That ends with the next process of the master, which reads this log first (RG2), or when the registry has recorded that the master goes
- * on without this node (`excuse`).
+ * So this node keeps its log, and acknowledges nothing more to that process. If it is in the sync set, the master can hold nothing, and
+ * stalls. That ends with the next process of the master, which reads this log first (RG2), or when the registry has recorded that the
+ * master goes on without this node (`excuse`).
  */
 function refuseCut(state: GuardState, from: NodeId, after: LogIndex): GuardStep {
   const { role, knownHeld } = state

@@ -371,9 +371,9 @@ function* applyFork(view: SignerView, fence: Fence, request: SignRequest): SignW
  *
  * The lost log cannot say what was signed, but the chain bounds it. An earlier master signs only with a second disk, and finds none once
  * the fence stands. Until then, its engine could ask only for the height after a decided block. This node's engine may lag, so the height
- * that it had at the fence is no bound by itself. A block that is dated after the fence is one, because it was not decided before. So
- * nothing was signed above the recorded height. If the chain has a later vote of the validator all the same, another signer runs, and this
- * one stays silent.
+ * that it had at the fence is no bound by itself. A block that is dated after the fence is one, because it was not decided before, unless
+ * this host's clock is behind the chain's. So nothing was signed above the recorded height. If the chain has a later vote of the validator
+ * all the same, another signer runs, and this one stays silent.
  */
 function* waitOutLoss(view: SignerView, fence: Fence): SignWork<SignObjection | null> {
   const hasFenced = view.hasFenced()

@@ -8,7 +8,7 @@ import type { RegistryView } from '../../../formats/registry-view.ts'
 import type { KnownSyncSet } from '../../../formats/statements/recorded-sync-set.ts'
 import type { RecordedSyncSet } from '../../../formats/statements/types.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
-import { keepReshape } from './recorded-reshape.ts'
+import { keepReshape, takeSyncSet } from './recorded-reshape.ts'
 import { runGuard } from './run-guard.ts'
 
 /**
@@ -34,10 +34,8 @@ export function heardRegistry(step: CurrentStep, view: RegistryView, syncSet: Kn
  */
 export function learnSyncSet(step: CurrentStep, from: NodeId, syncSet: KnownSyncSet): void {
   if (!keep(step, syncSet, from) || syncSet.reshape === null) return
-  const { generation, epoch, version, syncSet: nodes } = syncSet.recorded
-  const recorded = { token: { generation, epoch }, version, syncSet: nodes }
   keepReshape(step, syncSet.reshape)
-  if (step.state.log.registryHeard) runGuard(step, { kind: 'registry', ...recorded })
+  if (step.state.log.registryHeard) takeSyncSet(step, syncSet.recorded)
 }
 
 /** Sends the newest statement to a peer of this cluster whose link has come up. */

@@ -75,7 +75,13 @@ export function dropOutdatedReshape(step: CurrentStep, granted: Mastership): voi
 export function followSyncSet(step: CurrentStep, view: RegistryView): void {
   // RG8: a frozen registry may have lost its latest changes, such as an addition that this master waits for. It reuses their version
   // numbers, so a higher version proves nothing.
-  if (view.frozen !== null) return
+  if (view.frozen === null) takeSyncSet(step, view)
+}
+
+type Recorded = Pick<RegistryView, 'generation' | 'epoch' | 'version' | 'syncSet'>
+
+/** From a view, or from a statement that a peer has passed on. */
+export function takeSyncSet(step: CurrentStep, view: Recorded): void {
   const { generation, epoch, version, syncSet } = view
   if (mayRemove(step.state, view)) {
     runGuard(step, { kind: 'registry', token: { generation, epoch }, version, syncSet })
@@ -86,16 +92,18 @@ export function followSyncSet(step: CurrentStep, view: RegistryView): void {
 }
 
 /**
- * ID4, RG4: whether a view may remove a node from this master's sync set. Views are not signed, so a removal needs this master's own
- * reshape.
+ * ID4, RG4: whether the registry may remove a node from this master's sync set. The arbiter may be in a thief's hands, so a removal needs this
+ * master's own reshape. That must name the version that the master has now, or a later one. Otherwise the thief could repeat a removal from
+ * before the node came back, and then grant that node an epoch without the entries that this master has held alone.
  */
-function mayRemove({ guard, log: { reshape } }: NodeState, view: RegistryView): boolean {
+function mayRemove({ guard, log: { reshape } }: NodeState, view: Recorded): boolean {
   const { role } = guard
   if (role.kind !== 'leading' || !sameToken(view, guard.token)) return true
   // Such a view changes nothing.
   if (view.version <= role.required.version || role.required.everyNode) return true
   if (role.required.syncSet.every((node) => view.syncSet.includes(node))) return true
-  return reshape !== null && sameToken(reshape.reshape, view) && sameSet(reshape.reshape.syncSet, view.syncSet)
+  if (reshape === null || reshape.reshape.version < role.required.version) return false
+  return sameToken(reshape.reshape, view) && sameSet(reshape.reshape.syncSet, view.syncSet)
 }
 
 function sameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {

@@ -22,8 +22,8 @@ export function frozenRefusal(registry: Created): Refusal | null {
  *
  * A report or a claim with a higher token or version proves nothing: it is the word of one admitted node. It freezes the registry all the
  * same. A registry that was restored from an old copy cannot tell that by itself, and would grant an epoch twice, or to a node that has
- * left the sync set since. Waiting for a signed statement is no protection, because none covers bars, orders and pauses. A lie costs no
- * more than a restore (RG13), while the master goes on working.
+ * left the sync set since. Waiting for a signed statement is no protection, because none covers bars, orders and pauses. A lie costs
+ * failovers until a restore (RG13), or until an operator has removed the liar. The master goes on working meanwhile.
  */
 export function contradicted(step: RegistryStep, who: string, why: string, evidence: RegistryEvidence): RegistryStep {
   const { registry } = step.state

@@ -144,8 +144,8 @@ function isRepeat(registry: FoundedRegistry, claim: Claim): boolean {
  *
  * The version makes a grant a compare-and-swap against every other change. Take a standby that claims while its master asks to go on
  * without it. Both requests name the same version, so only one is recorded. If it is the removal, the claim is stale, and the standby
- * learns that it may lack entries. If it is the grant, the removal fails, so the old master can hold nothing that the new one lacks.
- * No clock takes part in this, so a wrong suspicion costs a switch, and never an entry.
+ * learns that it may lack entries. If it is the grant, the removal fails, so the old master can hold nothing that the new one lacks. No
+ * clock takes part in this, so before a clean grant a wrong suspicion costs a switch, and never an entry.
  */
 function tokenRefusal(registry: FoundedRegistry, claim: Claim): Refusal | null {
   const next = { generation: registry.generation, epoch: (registry.epoch + 1) as Epoch }
