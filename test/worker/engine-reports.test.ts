@@ -3,11 +3,13 @@ import { CLUSTERS } from './network.ts'
 import { view } from './operator-client.ts'
 import { threeNodes } from './test-node.ts'
 
+const standing = { id: 'hub', height: 40, lastBlockMsAgo: 9, stalled: false, missedInRow: 0, membership: 'in' } as const
+
 test('[SG4] operators see what connected nodes report of their engines, and the public status does not have it', async () => {
   const [a, b, c] = await threeNodes(CLUSTERS[0]!)
   const text = async (path: string) => (await view(a.cluster, path)).text()
   expect(await text('/explain')).not.toContain('engine')
-  const chain = { height: 40, result: 'ab01', signed: 41, blocks: 39, missed: 2, evidence: 1, accusedAt: null }
+  const chain = { height: 40, result: 'ab01', signed: 41, blocks: 39, missed: 2, evidence: 1, accusedAt: null, standing }
   await a.report({ engine: { problem: null, chain } })
   await b.report({ engine: { problem: 'probe\u001bfailed', chain: null } })
   expect(JSON.parse(await text('/explain')).lines.slice(-3)).toEqual([
@@ -29,14 +31,6 @@ test('[SG8] explain begins with the votes, and promises no takeover by a node wh
   const [a, b] = await threeNodes(CLUSTERS[1]!)
   const told = async () => JSON.parse(await (await view(a.cluster, '/explain')).text())
   const metrics = async () => (await view(a.cluster, '/metrics')).text()
-  const standing = {
-    id: 'hub',
-    height: 40,
-    lastBlockMsAgo: 9,
-    stalled: false,
-    missedInRow: 0,
-    membership: 'in',
-  } as const
   const chain = { height: 40, result: '', signed: 41, blocks: 39, missed: 2, evidence: 0, accusedAt: null }
   const ready = { kind: 'cometbft', problem: null, chain: { ...chain, standing } } as const
   const missingAtB = async () => (await told()).candidates.find(({ node }: { node: string }) => node === b.node).missing
@@ -48,7 +42,6 @@ test('[SG8] explain begins with the votes, and promises no takeover by a node wh
   expect(await missingAtB()).toEqual([])
   expect(await metrics()).toMatch(/^baton_cluster_engine_voting\{.*\} 1$/m)
 
-  // As a node of 0.2.0 tells it, with the count of an earlier time.
   for (const node of [a, b]) await node.report({ engine: { problem: 'it does not answer', chain } })
   expect(await missingAtB()).toEqual(['its engine cannot take part: it does not answer'])
   expect(await told()).toMatchObject({ couldFailOver: false, switchover: { to: null }, voting: { state: 'held-back' } })

@@ -95,15 +95,26 @@ function typeExpressions(types: PublishedTypes, file: string): ((module: string)
   })
 }
 
-/** These may get new members: a program must expect values that it does not know. */
-const OPEN_UNIONS = /^(export type ErrorCode = ).*;/m
+/** Left out of both copies. Each release empties the last two groups. */
+const ALLOWED: readonly (readonly [from: RegExp, to: string])[] = [
+  // Unions are open: a program must expect values that it does not know.
+  [/^(export type ErrorCode = ).*;/m, '$1string;'],
+  [/(readonly cause\?: )(?:Alert)?Cause\b/, '$1string'],
+  [/(readonly rules\?: )2 \|.*;/, '$1number;'],
+  // New members of the other unions.
+  [/ \| Call;/g, ';'],
+  [/ \| \{\s+readonly (?:kind: 'vote-application'|event: string);[^}]*\}/g, ''],
+  // Breaks that the changelog announces.
+  [/readonly legacyStatus\?.*/, ''],
+  [/(?:sign|execute)\(pair: SigningKey, actions: AnyAction.*/g, ''],
+  [/(interface ChainFacts \{[^}]*genesis: Hash) \| null/, '$1'],
+]
 
 /** A program has only one copy of the types. So a brand, and a client that it passes to a function, must be the same in both copies. */
 function writeComparable({ files }: PublishedTypes, folder: string): void {
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, file)), { recursive: true })
-    const comparable = text
-      .replace(OPEN_UNIONS, '$1string;')
+    const comparable = ALLOWED.reduce((rest, [from, to]) => rest.replace(from, to), text)
       .replace(/(\w+): unique symbol/g, "$1: '$1'")
       .replaceAll('#private;', '')
       .replace(/: BatonClient\b/g, ": 'BatonClient'")
