@@ -4,7 +4,6 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { splitIds } from '@baton/shared/core/chain/execution/executed-ids'
 import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
-import { damagedState } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import type { NodeWrite } from '@baton/shared/core/node/store'
 import { absenceCheck } from './absent-id.ts'
@@ -58,6 +57,7 @@ export function chainTables(database: DatabaseSync): ChainTables {
     block: blocks.get,
     tip: blocks.tip,
     transaction: transactions.get,
+    checkAbsent: absenceCheck(database),
     stateValue: state.get,
     statesBetween: state.between,
     bucketLeaves: buckets.leaves,
@@ -102,7 +102,6 @@ function transactionTable(database: DatabaseSync) {
     database,
     'SELECT height, position, receipt, lower(hex(id)) FROM transactions WHERE id = unhex(?)',
   )
-  const checkAbsent = absenceCheck(database)
   const remove = database.prepare('DELETE FROM transactions WHERE id = unhex(?) AND height = ?')
   // A new row: one that shrinks in its place frees no page.
   const empty = database.prepare(`
@@ -119,11 +118,8 @@ function transactionTable(database: DatabaseSync) {
     },
     get(id: Hash): ReturnType<ChainReader['transaction']> {
       const row = select(id)
-      if (row?.[3] === id) return { height: row[0], index: row[1], receipt: row[2] }
-      // SQLite takes the entry at which its search ends for equal, unless it is greater. Only damage makes it smaller.
-      if (row !== undefined) throw damagedState('the id of a transaction')
-      checkAbsent(id)
-      return null
+      // SQLite takes the entry at which its search ends for equal, unless it is greater. Damage can make it smaller.
+      return row?.[3] === id ? { height: row[0], index: row[1], receipt: row[2] } : null
     },
   }
 }

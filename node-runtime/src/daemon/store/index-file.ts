@@ -80,6 +80,7 @@ const TABLES = `
   CREATE TABLE IF NOT EXISTS found (
     part INTEGER NOT NULL, term BLOB NOT NULL, at INTEGER NOT NULL, sum INTEGER NOT NULL, PRIMARY KEY (part, term, at)
   ) STRICT, WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS parts (part INTEGER PRIMARY KEY, total INTEGER NOT NULL) STRICT;
   PRAGMA user_version = ${FORMAT};
 `
 
@@ -93,7 +94,8 @@ export function openIndexFile(folder: string, name: IndexName, pagesMax?: number
     const file = openAs(path, pagesMax)
     if (file !== null) return file
   } catch (error) {
-    if (!isDamaged(error) && !(error instanceof UnusableIndex)) throw error
+    // SQLITE_ERROR: a statement does not fit the stored definition of a table.
+    if (!isDamaged(error) && !(error instanceof UnusableIndex) && Object(error).errcode !== 1) throw error
   }
   deleteDatabase(path)
   return openAs(path, pagesMax)!
@@ -148,7 +150,20 @@ function fileOver(database: DatabaseSync): IndexFile {
   )
   const insert = database.prepare('INSERT OR IGNORE INTO found (part, term, at, sum) VALUES (?, ?, ?, ?)')
   const endsAt = database.prepare('SELECT min(part) AS part FROM found WHERE part > (SELECT min(part) FROM found)')
-  const remove = database.prepare('DELETE FROM found WHERE part < ?')
+  const remove = ['found', 'parts'].map((table) => database.prepare(`DELETE FROM ${table} WHERE part < ?`))
+  const addTotal = database.prepare(
+    'INSERT INTO parts VALUES (?, ?) ON CONFLICT DO UPDATE SET total = total + excluded.total',
+  )
+  const listed = database.prepare('SELECT max(part) AS part FROM parts WHERE part < ?')
+  const hasTotal = database.prepare(
+    'SELECT 1 WHERE (SELECT total FROM parts WHERE part = ?1) IS (SELECT sum(sum) FROM found WHERE part = ?1)',
+  )
+  /** The checksums of new rows, added up by part, and the parts whose rows this process has added up. */
+  const [added, whole] = [new Map<number, number>(), new Set<number>()]
+  function storeTotals(): void {
+    for (const [part, total] of added) addTotal.run(part, total)
+    added.clear()
+  }
   const row = (where: string) =>
     database.prepare(`SELECT part, term, at, sum FROM found WHERE ${where} LIMIT 1`, { returnArrays: true })
   const above = row('(part, term) >= (?, ?) ORDER BY part, term, at')
@@ -173,23 +188,37 @@ function fileOver(database: DatabaseSync): IndexFile {
     indexed: stored === undefined ? null : { ...stored, hasReachedTip: Boolean(stored.hasReachedTip) },
     add(part, rows) {
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
-      for (const { term, at } of rows) insert.run(part, term, at, rowSum(part, term, at))
+      for (const { term, at } of rows) {
+        const sum = rowSum(part, term, at)
+        if (insert.run(part, term, at, sum).changes > 0) added.set(part, (added.get(part) ?? 0) + sum)
+      }
     },
     commit(indexed) {
       const { first, height, hash, part, size, hasReachedTip } = indexed
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
       replace.run(first, height, hash, part, size, Number(hasReachedTip), reachSum(indexed))
+      storeTotals()
       database.exec('COMMIT')
     },
-    partBefore: (at) => rowBefore(at, NO_TERM)?.[0] ?? null,
+    partBefore(at) {
+      storeTotals()
+      const part = rowBefore(at, NO_TERM)?.[0] ?? null
+      if (part !== listed.get(at)!.part) throw new UnusableIndex('it is damaged')
+      return part
+    },
     dropPartBefore(at) {
       const end = (endsAt.get()?.part ?? null) as number | null
       if (end === null || end > at) return false
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
-      remove.run(end)
+      storeTotals()
+      for (const statement of remove) statement.run(end)
       return true
     },
     find(part, { first, end, before }, limit) {
+      // Damage to the header of a page hides whole rows, which no row can show. So the first search of a part adds up all of them.
+      storeTotals()
+      if (!whole.has(part) && hasTotal.get(part) === undefined) throw new UnusableIndex('it is damaged')
+      whole.add(part)
       const [ofPart, lastTerm = NO_TERM, lastAt = 0] = rowBefore(part, end) ?? []
       if (ofPart !== part || Buffer.compare(lastTerm, first) < 0) return []
       rowBefore(part, first)
@@ -220,6 +249,6 @@ function rowSum(part: number, term: Uint8Array, at: number): number {
   return (crc32(term, (part % PART_MODULUS) >>> 0) >>> 17) * 256 + (at % PLACE_MODULUS)
 }
 
-function reachSum({ first, height, hash, part, size }: Indexed): number {
-  return crc32(`${[first, height, hash, part, size]}`)
+function reachSum({ first, height, hash, part, size, hasReachedTip }: Indexed): number {
+  return crc32(`${[first, height, hash, part, size, Number(hasReachedTip)]}`)
 }

@@ -36,6 +36,7 @@ export function openReadOnlyChain(folder: string): ReadOnlyChain {
     block: coded((height) => followed.view().block(height)),
     tip: coded(() => followed.view().tip()),
     transaction: coded((id) => followed.view().transaction(id)),
+    checkAbsent: coded((id) => followed.view().checkAbsent?.(id)),
     stateValue: coded((key) => followed.view().stateValue(key)),
     statesBetween: coded((after, end, limit) => followed.view().statesBetween(after, end, limit)),
     bucketLeaves: coded((bucket) => followed.view().bucketLeaves(bucket)),

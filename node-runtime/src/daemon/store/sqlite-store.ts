@@ -172,6 +172,7 @@ function storeOver(
     block: (height) => read('read a block', (stored) => stored.block(height)),
     tip: () => read('read the tip', (stored) => stored.tip()),
     transaction: (id) => recent.transactions.find(id),
+    checkAbsent: (id) => read('read a transaction', (stored) => stored.checkAbsent?.(id)),
     stateValue: (key) => recent.state.find(key),
     statesBetween: (after, end, limit) => read('read the state', (stored) => stored.statesBetween(after, end, limit)),
     bucketLeaves: (bucket) => read('read the state', (stored) => stored.bucketLeaves(bucket)),

@@ -39,6 +39,7 @@ function over(below: StoredView, segment: Segment): StoredView {
     tip: () => Math.max(segment.tip, below.tip()) as Height,
     block: (height) => segment.block(height) ?? below.block(height),
     transaction: (id) => segment.transaction(id) ?? below.transaction(id),
+    checkAbsent: (id) => below.checkAbsent?.(id),
     stateValue(key) {
       const value = segment.stateValue(key)
       return value === undefined ? below.stateValue(key) : value

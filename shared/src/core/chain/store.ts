@@ -53,6 +53,8 @@ export interface ChainReader {
   /** Hashes of the non-empty rows of the fixed level, read at start-up. */
   bucketHashes(): Iterable<readonly [bucket: number, hash: Uint8Array]>
   transaction(id: Hash): { readonly height: Height; readonly index: number; readonly receipt: Uint8Array } | null
+  /** HI3: before a client relies on null from `transaction`. A store in memory needs no such check. @throws BatonError STORAGE_DAMAGED */
+  checkAbsent?(id: Hash): void
   block(
     height: Height,
   ): { readonly hash: Hash; readonly bytes: Uint8Array; readonly certificate: Uint8Array; readonly result: Hash } | null

@@ -221,8 +221,8 @@ describe('among some thousand ids', () => {
         const at = random.pick(places) + random.integer(round % 3 === 0 ? 32 : 2)
         writeFileSync(file, flipped(bytes, at, random.integer(8)))
         using database = new DatabaseSync(file)
-        const { transaction } = chainTables(database)
-        const answers = ids.map((id) => unlessRefused(() => transaction(id)?.index))
+        const { transaction, checkAbsent } = chainTables(database)
+        const answers = ids.map((id) => unlessRefused(() => transaction(id)?.index ?? checkAbsent!(id)))
         expect(
           answers.filter((answer, index) => answer !== index && answer !== REFUSED),
           `byte ${at}`,
@@ -235,9 +235,9 @@ describe('among some thousand ids', () => {
 
   test('[HI3] an id that differs from a stored one in one digit is absent, and no damage', () => {
     using database = new DatabaseSync(stored())
-    const { transaction } = chainTables(database)
+    const { transaction, checkAbsent } = chainTables(database)
     const near = ids.map((id, at) => id.slice(0, at % 64) + (id[at % 64] === '0' ? '1' : '0') + id.slice((at % 64) + 1))
-    expect(near.filter((id) => transaction(id as Hash) !== null)).toEqual([])
+    expect(near.filter((id) => transaction(id as Hash) ?? checkAbsent!(id as Hash))).toEqual([])
   })
 })
 

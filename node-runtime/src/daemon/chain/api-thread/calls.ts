@@ -55,6 +55,7 @@ export interface MainThreadCalls extends MainThread {
   /** As `BackgroundWork.note`. */
   noteWork(work: Work, ...obstacle: Parameters<NoteObstacle>): Promise<void>
   blockDamaged(height: Height, why: string): Promise<void>
+  stateDamaged(why: string): Promise<void>
   /** AR1: the archive folder has these blocks. */
   archived(heights: Heights | null, isChecked: boolean): Promise<void>
   /** Since the last call. */

@@ -2,8 +2,9 @@
 
 import { parentPort } from 'node:worker_threads'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Height } from '@baton/shared/base/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import type { LogMethod } from '@baton/shared/base/log'
+import { isStateDamage } from '@baton/shared/core/chain/state/checked-state'
 import { damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
 import { followStored } from '@baton/shared/core/chain/state/stored-members'
 import type { ChainReader } from '@baton/shared/core/chain/store'
@@ -64,18 +65,22 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       const checkSignatures = storedSignatures(reader, members)
       const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
       const earlier = await openEarlierBlocks(settings, reader, log)
-      api = await serveApi(catchingUp(mainThread, reader), onDemand(reader, blocks, members, index, earlier), {
-        listen: settings.listen.api,
-        access,
-        stale: () => stale,
-        genesis: settings.founding.genesis,
-        node: settings.node,
-        connections: settings.connections,
-        memory: settings.memory,
-        reached: gathered(mainThread),
-        report: reportTo(log),
-        refused: (request) => void mainThread.refused(request),
-      })
+      api = await serveApi(
+        catchingUp(mainThread, reader),
+        onDemand(reporting(reader), blocks, members, index, earlier),
+        {
+          listen: settings.listen.api,
+          access,
+          stale: () => stale,
+          genesis: settings.founding.genesis,
+          node: settings.node,
+          connections: settings.connections,
+          memory: settings.memory,
+          reached: gathered(mainThread),
+          report: reportTo(log),
+          refused: (request) => void mainThread.refused(request),
+        },
+      )
       scanBlocks({ reader, blocks, note: noteOf('scan') }, jobs)
       collectDeadBuffers((options, run) => jobs.add(options, run))
       if (settings.archive !== null) {
@@ -126,6 +131,19 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
   function failed(error: unknown): void {
     const height = damagedHeightIn(error)
     if (height !== null) void mainThread.blockDamaged(height, (error as Error).message)
+  }
+
+  /** HI3: the repair of a damaged id begins when a client's question finds it. */
+  function reporting(chain: ReadOnlyChain): ReadOnlyChain {
+    function checkAbsent(id: Hash): void {
+      try {
+        chain.checkAbsent?.(id)
+      } catch (error) {
+        if (isStateDamage(error)) void mainThread.stateDamaged(error.message)
+        throw error
+      }
+    }
+    return { ...chain, checkAbsent }
   }
 
   /** Tells the main thread only what has changed. */

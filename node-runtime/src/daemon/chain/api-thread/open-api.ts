@@ -92,6 +92,7 @@ export function openApi(node: Node, { status, transactions, disk, repair }: Serv
     },
     noteWork: async (name, why, cause) => work.note(name, why, cause),
     blockDamaged: async (height, why) => repair.found(height, why),
+    stateDamaged: async (why) => node.enqueue({ kind: 'damaged', why }),
     async archived(heights, isChecked) {
       if (node.jobs.isStopped) return
       const { folder } = config.archive!

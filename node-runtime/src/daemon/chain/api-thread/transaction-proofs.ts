@@ -36,7 +36,10 @@ export class TransactionProofs {
   /** Null when no executed block has it. @throws BatonError NOT_HERE, STORAGE_DAMAGED */
   *prove(id: Hash): LongWork<ProvenTransaction | null> {
     const found = this.#reader.transaction(id)
-    if (found === null) return null
+    if (found === null) {
+      this.#reader.checkAbsent?.(id)
+      return null
+    }
     const lack = transactionNotHere(this.#reader, id)
     if (lack !== null) throw lack
     const { height, index } = found

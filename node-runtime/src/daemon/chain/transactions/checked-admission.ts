@@ -1,4 +1,4 @@
-/** HI3: an admission that gives a client its outcome, a refusal or an earlier receipt, rests on no damaged data. Other admissions are checked with their block. */
+/** HI3: an admission that gives a client its outcome, a refusal or an earlier receipt, rests on no damaged data. Nor does one that takes a transaction for new. The rest is checked with its block. */
 
 import type { Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
@@ -42,6 +42,7 @@ export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransact
       },
     }
     try {
+      if (reader.transaction(signed.id) === null) reader.checkAbsent?.(signed.id)
       const admission = admitTransaction(hash, chain, signed, noting, ports.application)
       if (!admission.ok) for (const key of keys) checkedState(hash, chain.tree, reader).stateValue(key)
       // A block that needs the damaged entry would stop a master that nobody can replace.
