@@ -147,7 +147,7 @@ function openDaemon(world: World, host: Host, controlPlaneSite: string) {
     chain: () => chain.progress(),
     split: () => splits.told(),
     authority: () => ({ connected: host.session !== null, site }),
-    peers: () => ({}),
+    peers: () => ({ unreached: [] }),
     links: () => ({ relays: [] }),
     roundTrips: () => ({ sites: [], controlPlaneMs: null }),
   }

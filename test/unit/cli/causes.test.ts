@@ -19,7 +19,7 @@ test('[CLI1] a genesis file that is missing is not called damaged', async () => 
 test.each([
   [`owner rotate-key ${OWNER} --new-owner-key owners/c2.key.pem --window 999999y`, 64, 'is too long'],
   [`operator create ${OWNER} --role operator --name Ann --expires 280000y`, 65, 'is too long'],
-  [`node revoke NO_NAME ${OWNER} --key no-key --reason lost`, 65, 'nothing was signed'],
+  [`node revoke NO_NAME ${OWNER} --key no-key --reason lost --yes`, 65, 'nothing was signed'],
   [
     'network init --network n --out n --authority-url http://127.0.0.1:1 --nodes-per-cluster 999999999',
     65,
@@ -33,7 +33,7 @@ test('[CLI29] the step that revokes a token has all that it needs', async () => 
   const { stdout } = await baton(`operator create ${OWNER} --role operator --name Ann --expires 1d`)
   const [, printed] = /to revoke it: baton (.*)/.exec(stdout)!
   const step = printed!.replace('FILE', 'owners/c1.key.pem').replace('--authority-url URL', '--out revoked')
-  expect(await baton(step)).toMatchObject({ status: 0 })
+  expect(await baton(`${step} --yes`)).toMatchObject({ status: 0 })
 })
 
 test('[PO1] an offline machine without the notices does not say that a cluster has the values of genesis', async () => {

@@ -77,7 +77,7 @@ describe('a network with clusters that have arbiter nodes', { timeout: TIMEOUT_M
       'replace-key',
       node,
       '--cluster',
-      'c1',
+      node.slice(0, 2),
       '--key',
       key,
       '--reason',
@@ -149,7 +149,7 @@ describe('a network with clusters that have arbiter nodes', { timeout: TIMEOUT_M
       ['c1-n1', 'abc', out, 'not a public key'],
       ['c1-n1', free, [], '--authority-url to send the notice, or --out'],
       ['c1-n1', free, [], 'BATON_AUTHORITY_URL alone does not send it'],
-      ['c2-n1', free, [...out, '--cluster', 'c2'], 'the control plane keeps the registry of c2'],
+      ['c2-n1', free, out, 'the control plane keeps the registry of c2'],
     ]
     for (const [node, key, more, why] of cases) {
       expect(await replace(node, key, ...owner(), ...more), why).toMatchObject({

@@ -30,25 +30,17 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
+/** Each default is an option with its value. It is left out if `more` has that option. */
+const withDefaults = (defaults: Record<string, string>, more: readonly string[]) => [
+  ...Object.entries(defaults).flatMap((pair) => (more.includes(pair[0]) ? [] : pair)),
+  ...more,
+]
+const OF_OWNER = { '--cluster': 'c1', '--owner-key': 'owners/c1.key.pem' }
+const ANN = { ...OF_OWNER, '--role': 'operator', '--name': 'Ann', '--expires': '30d' }
+
 const create = (out: string, ...more: string[]) =>
   runBaton(
-    [
-      'operator',
-      'create',
-      '--cluster',
-      'c1',
-      '--role',
-      'operator',
-      '--name',
-      'Ann',
-      '--expires',
-      '30d',
-      '--owner-key',
-      'owners/c1.key.pem',
-      '--out',
-      out,
-      ...more,
-    ],
+    ['operator', 'create', '--out', out, ...withDefaults(ANN, more)],
     { cwd: join(folder, 'net') },
   )
 
@@ -92,7 +84,7 @@ describe('baton operator create', { timeout: TIMEOUT_MS }, () => {
 
 describe('baton operator revoke', { timeout: TIMEOUT_MS }, () => {
   const revoke = (id: string, ...more: string[]) => {
-    const options = ['--cluster', 'c1', '--reason', 'she has left', '--owner-key', 'owners/c1.key.pem', ...more]
+    const options = withDefaults({ ...OF_OWNER, '--reason': 'she has left' }, more)
     return runBaton(['operator', 'revoke', id, ...options], { cwd: join(folder, 'net') })
   }
 
@@ -130,7 +122,7 @@ describe('the commands of operators', { timeout: TIMEOUT_MS }, () => {
     const env = { BATON_AUTHORITY_URL: 'http://127.0.0.1:1', BATON_OPERATOR_TOKEN_FILE: '' }
     const without = await runBaton(['explain', 'c1'], { env })
     expect(without.status).toBe(65)
-    expect(without.stderr).toContain('do:  give --token FILE or set BATON_OPERATOR_TOKEN_FILE')
+    expect(without.stderr).toContain('do:  set BATON_CONTEXT, give --token FILE or set BATON_OPERATOR_TOKEN_FILE')
     await create('bob.token')
     const token = join(folder, 'net/bob.token')
     const nowhere = await runBaton(['explain', 'c1', '--token', token], { env: { BATON_AUTHORITY_URL: '' } })

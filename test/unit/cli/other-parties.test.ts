@@ -1,4 +1,5 @@
 /** The commands beside nodes and control planes that lie, and with files that are made to harm. */
+import { QUIET_STATUS } from '../api/memory-service.ts'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -40,8 +41,8 @@ async function node(name: string, nodes: Record<string, string> = {}, status: ob
     }))
     const own = { node: name, cluster: name.slice(0, 2), site: 'x', role: 'master', generation: 0, epoch: 1 }
     const answers: Record<string, object> = {
-      '/v1/status': { ...own, height: 9, syncSet: [name], ...status },
-      '/health': { healthy: false, reasons: [{ code: 'stalled', why: FORGING }] },
+      '/v1/status': { ...QUIET_STATUS, ...own, height: 9, syncSet: [name], ...status },
+      '/health': { healthy: false, reasons: [{ code: 'stalled', why: FORGING }], warnings: [] },
       '/v1/masters': { masters: [], nodes: named },
     }
     response.end(JSON.stringify(answers[request.url!] ?? {}))

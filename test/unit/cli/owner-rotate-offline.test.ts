@@ -169,7 +169,7 @@ test('[CLI3, ID1, LE13] an owner rotates its key on a machine without a network,
   async function sentByHalf(): Promise<string> {
     const { status, stdout, stderr } = await baton(...send, '--out', 'changes.jws')
     expect(status).not.toBe(0)
-    expect(stderr).toMatch(/but the ledger does not.*keep the old key/s)
+    expect(stderr).toMatch(/but the ledger may not.*keep the old key/s)
     return stdout
   }
   expect(await sentByHalf()).toMatch(/^ownerRotation .* sent\nrevocation .* sent\n/)

@@ -5,7 +5,7 @@ import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { KnownNode, NodeStatus, RulesStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
-import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
+import { createMemoryService, type MemoryService, QUIET_STATUS } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { madeNetwork, TIMEOUT_MS } from './made-network.ts'
 import { runBaton } from './run-baton.ts'
@@ -74,7 +74,7 @@ VERSION  BEGINS          VOTES
     expect((await runBaton(['rules', '--url', url(0)])).stdout).toContain('2        at height 9000  c2 9000, c3 7000')
     const json = await runBaton(['rules', '--url', url(0), '--json'])
     expect(JSON.parse(json.stdout)).toEqual({ node: 'c1-n1', height: 1_000, ...rules[0] })
-    rules[0] = undefined
+    rules[0] = QUIET_STATUS.rules
     expect((await runBaton(['rules', '--url', url(0)])).stdout).toContain('No member has voted')
   })
 

@@ -95,6 +95,9 @@ c2       c2-n2  -     silent   -      -       -    -         no answer
 c1-n2  stalled: its disk is slow
 c2-n1  silent: no answer from http://127.0.0.1:1: the connection was refused
 c2-n2  silent: no node in reach knows the address of its API: it has not run since they started
+
+Disks: the growth is not known yet.
+Verifier of signatures: OpenSSL.
 `
 
 describe('baton status', { timeout: TIMEOUT_MS }, () => {
@@ -408,6 +411,9 @@ c1       c1-n2        x     standby  1      7       c1-n2     stalled
 -        127.0.0.1:1  -     silent   -      -       -         no answer
 
 c1-n2  stalled: its disk is slow
+
+Disks: the growth is not known yet.
+Verifier of signatures: OpenSSL.
 `)
   })
 

@@ -1,5 +1,6 @@
 /** Overviews of four healthy clusters: master and an ordinary node at one site, the standby at the other. c1 and c2 are led from x. */
 
+import { QUIET_STATUS } from '../api/memory-service.ts'
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import { diagnose } from '@baton/shared/insight/diagnosis'
@@ -60,7 +61,7 @@ export const problemsOf = (overview: Overview) => diagnose(overview).problems
 
 /** What a node with this overview answers to a survey. */
 export function answerOf(node: string, overview: object, path = ''): string {
-  const status = { network: 'trade', cluster: node.slice(0, 2), node, role: 'master', height: 9 }
-  const answers: Record<string, object> = { '/v1/status': status, '/health': { reasons: [] } }
+  const status = { ...QUIET_STATUS, network: 'trade', cluster: node.slice(0, 2), node, role: 'master', height: 9 }
+  const answers: Record<string, object> = { '/v1/status': status, '/health': { reasons: [], warnings: [] } }
   return JSON.stringify(answers[path] ?? (path === '/v1/overview' ? { ...overview, node } : overview))
 }

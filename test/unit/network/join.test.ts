@@ -47,6 +47,7 @@ async function authority(genesis: Genesis = GENESIS, notices: readonly Jws[] = [
   const listed = (node: NodeId, cluster: string, port: number) => ({
     ...{ cluster, node, site: 'x', key: NODE.publicKey, peerAddress: `127.0.0.1:${port}`, apiAddress: '127.0.0.1:1' },
     ...{ expiresAt: AT, revoked: false, barred: false, role: 'master', session: 'closed', reportAgeMs: null },
+    ...{ joinToken: null, noFailover: false },
   })
   const nodes: Record<string, object[]> = { [C1]: [listed(C1A, C1, 7001)], [C2]: [listed(C2A, C2, 7002)] }
   const server = createServer(async (request, response) => {
@@ -61,7 +62,7 @@ async function authority(genesis: Genesis = GENESIS, notices: readonly Jws[] = [
       return void response.end(JSON.stringify({ usesLeft: 0 }))
     }
     if (request.url?.endsWith('/notices')) return void response.end(JSON.stringify({ notices }))
-    response.end(JSON.stringify(what === 'nodes' ? { nodes: nodes[cluster!] } : genesis))
+    response.end(JSON.stringify(what === 'nodes' ? { recordedPolicy: 0, nodes: nodes[cluster!], neverStarted: [] } : genesis))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())

@@ -87,6 +87,6 @@ test('[PO6] the explanation names the policy, and the nodes that lack it', () =>
   expect(lines.slice(-3)).toEqual([
     'Policy 1 is in force: timings lan, durability preferred, 2 standbys, recovery automatic.',
     expect.stringContaining(`${B} still has policy 0`),
-    expect.stringContaining(`${C} keeps the policy of genesis`),
+    expect.stringContaining(`${C} still has policy 0`),
   ])
 })

@@ -96,9 +96,9 @@ describe.each(ANSWERED)('version $version', (release) => {
   test.each(nodes)('the search index of %s finds the same transactions', async (node) => {
     const { config, store } = await open(release, node)
     const folder = config.dataFolder
-    // An index of 0.2.0 lacks the effects of transactions (API23), so it is made anew.
+    // The index of a release has no checksums (HI3), so it is made anew.
     const file = openIndexFile(folder, 'current')
-    expect(file.indexed === null).toBe(release.version === '0.2.0')
+    expect(file.indexed).toBeNull()
     file.close()
     const warnings: unknown[] = []
     const log = { warn: (warning: unknown) => void warnings.push(warning) }
