@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_LIMITS } from '../../node-runtime/src/platform/memory-budget.ts'
 import { untilTrue } from '../support/until-true.ts'
-import { certify, introduce, peerAt, peersOf, startNode } from '../unit/adapters/peer-links/mesh.ts'
+import { introduce, peerAt, peersOf, startNode } from '../unit/adapters/peer-links/mesh.ts'
 
 const text = (value: string) => new TextEncoder().encode(value)
 const read = (frame: Uint8Array) => new TextDecoder().decode(frame)
@@ -129,7 +129,6 @@ describe('links between nodes', () => {
     await untilTrue('linked again', () => a.links.isOpen(b.id) && again.links.isOpen(a.id))
     expect(a.events).toEqual(['+c1-b', '-c1-b closed', '+c1-b'])
   })
-
 
   test('two nodes that dial each other at the same time end up with one link', async () => {
     for (let round = 0; round < 5; round++) {

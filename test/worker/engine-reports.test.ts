@@ -9,7 +9,16 @@ test('[SG4] operators see what connected nodes report of their engines, and the 
   const [a, b, c] = await threeNodes(CLUSTERS[0]!)
   const text = async (path: string) => (await view(a.cluster, path)).text()
   expect(await text('/explain')).not.toContain('engine')
-  const chain = { height: 40, result: 'ab01', signed: 41, blocks: 39, missed: 2, evidence: 1, accusedAt: null, standing }
+  const chain = {
+    height: 40,
+    result: 'ab01',
+    signed: 41,
+    blocks: 39,
+    missed: 2,
+    evidence: 1,
+    accusedAt: null,
+    standing,
+  }
   await a.report({ engine: { problem: null, chain } })
   await b.report({ engine: { problem: 'probe\u001bfailed', chain: null } })
   expect(JSON.parse(await text('/explain')).lines.slice(-3)).toEqual([

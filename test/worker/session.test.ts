@@ -86,7 +86,9 @@ test('[ID5, PV1] refuses a proof that names another node, and an unsupported pro
   })
   await node.open()
   await node.hello({ protocol: { min: 0, max: min - 1 } })
-  expect(await node.take('refused')).toMatchObject({ why: expect.stringMatching(/: upgrade the node c3-a\. .* stop all nodes first$/) })
+  expect(await node.take('refused')).toMatchObject({
+    why: expect.stringMatching(/: upgrade the node c3-a\. .* stop all nodes first$/),
+  })
   expect(await node.connect({ protocol: { min: max, max: max + 1 } })).toMatchObject({ t: 'welcome' })
 })
 

@@ -64,7 +64,13 @@ async function serve(
   const note = (why: string | null) => {
     obstacle = why
   }
-  access = await openAccess(config, { log, inUse: () => {}, changed: () => api.accessChanged(), note, unknownName: (alert) => void logged.push({ alert }) })
+  access = await openAccess(config, {
+    log,
+    inUse: () => {},
+    changed: () => api.accessChanged(),
+    note,
+    unknownName: (alert) => void logged.push({ alert }),
+  })
   const report = (error: unknown) => expect.fail(String(error))
   api = await startApi(createMemoryService(), {
     listen: LISTEN,

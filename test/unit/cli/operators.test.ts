@@ -39,10 +39,7 @@ const OF_OWNER = { '--cluster': 'c1', '--owner-key': 'owners/c1.key.pem' }
 const ANN = { ...OF_OWNER, '--role': 'operator', '--name': 'Ann', '--expires': '30d' }
 
 const create = (out: string, ...more: string[]) =>
-  runBaton(
-    ['operator', 'create', '--out', out, ...withDefaults(ANN, more)],
-    { cwd: join(folder, 'net') },
-  )
+  runBaton(['operator', 'create', '--out', out, ...withDefaults(ANN, more)], { cwd: join(folder, 'net') })
 
 describe('baton operator create', { timeout: TIMEOUT_MS }, () => {
   it('[ID7, CLI3] creates a token offline that has the owner’s signature and is readable by its owner only', async () => {
@@ -89,7 +86,10 @@ describe('baton operator revoke', { timeout: TIMEOUT_MS }, () => {
   }
 
   it('[ID7, ID8, CLI3, CLI9] revokes a token by its id: signed offline, so that anyone can send it', async () => {
-    expect(await revoke('token-1', '--out', 'revocation.jws')).toMatchObject({ status: 65, stderr: expect.stringContaining('--yes') })
+    expect(await revoke('token-1', '--out', 'revocation.jws')).toMatchObject({
+      status: 65,
+      stderr: expect.stringContaining('--yes'),
+    })
     const made = await revoke('token-1', '--out', 'revocation.jws', '--json', '--yes')
     expect(made).toMatchObject({ status: 0, stderr: '' })
     const genesis = parseGenesis(readFileSync(join(folder, 'net/genesis.json'), 'utf8'))
@@ -126,7 +126,7 @@ describe('the commands of operators', { timeout: TIMEOUT_MS }, () => {
     await create('bob.token')
     const token = join(folder, 'net/bob.token')
     const nowhere = await runBaton(['explain', 'c1', '--token', token], { env: { BATON_AUTHORITY_URL: '' } })
-    expect(nowhere.stderr).toContain('do:  give --authority-url https://…, or set BATON_AUTHORITY_URL')
+    expect(nowhere.stderr).toContain('do:  give --authority-url https://…, or set BATON_CONTEXT or BATON_AUTHORITY_URL')
     const silent = await runBaton(['events', 'c1', '--token', token, '--json'], { env })
     expect(silent.status).toBe(69)
     expect(JSON.parse(silent.stderr)).toMatchObject({ error: 'UNREACHABLE' })

@@ -1,5 +1,5 @@
 /** The commands beside nodes and control planes that lie, and with files that are made to harm. */
-import { QUIET_STATUS } from '../api/memory-service.ts'
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { inventoryOf } from '../../../node-runtime/src/cli/operate/known-sources.ts'
 import { Surveyor, surveyOnce } from '../../../node-runtime/src/operator/status/survey.ts'
 import { serve } from '../../support/connections/serve.ts'
+import { QUIET_STATUS } from '../api/memory-service.ts'
 import { runBaton } from './run-baton.ts'
 
 const FORGING = 'x\nFORGED\rFORGED\u0085FORGED\u2028FORGED\u001b[2J\u202e'

@@ -28,9 +28,19 @@ async function member(node: string, pendingAlerts: readonly string[] = []) {
       apiAddress: '127.0.0.1:1',
       linked: node === 'n3',
     }))
-    const status = { ...QUIET_STATUS, node, cluster: 'c1', role, height: 1, syncSet: ['n1'], uptimeMs: performance.now() }
+    const status = {
+      ...QUIET_STATUS,
+      node,
+      cluster: 'c1',
+      role,
+      height: 1,
+      syncSet: ['n1'],
+      uptimeMs: performance.now(),
+    }
     const canStop = { node, role, linked: true, canStop: false, why: 'no majority', alerts: [], pendingAlerts }
-    const answer = url!.includes('stop') ? canStop : { ...status, pendingAlerts, reasons: [], warnings: [], masters: [], nodes }
+    const answer = url!.includes('stop')
+      ? canStop
+      : { ...status, pendingAlerts, reasons: [], warnings: [], masters: [], nodes }
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answer))
   }).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
@@ -95,7 +105,15 @@ async function pods(initContainers: readonly string[], linked: boolean, given: G
     },
     { kind: 'Pod', metadata: metadata('n1-0'), spec, status },
   ]
-  const answer = { node: 'n1', role: 'ordinary', linked, canStop: false, why: 'no', alerts: alerts ?? [], pendingAlerts }
+  const answer = {
+    node: 'n1',
+    role: 'ordinary',
+    linked,
+    canStop: false,
+    why: 'no',
+    alerts: alerts ?? [],
+    pendingAlerts,
+  }
   const script = `#!/bin/sh
 case "$*" in
   *statefulsets,pods*) echo '${JSON.stringify({ items })}' ;;

@@ -1,10 +1,10 @@
 /** Overviews of four healthy clusters: master and an ordinary node at one site, the standby at the other. c1 and c2 are led from x. */
 
-import { QUIET_STATUS } from '../api/memory-service.ts'
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { OUTSIDE } from '@baton/shared/insight/control-plane-site'
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import { type ClusterFacts, type NodeFacts, type Overview, unknownCluster } from '@baton/shared/insight/overview'
+import { QUIET_STATUS } from '../api/memory-service.ts'
 
 export const POLICY = {
   ...POLICY_DEFAULTS,

@@ -1,6 +1,5 @@
 /** c1 and c2 are led from x, c3 and c4 from y. The standby of each is at the other site. */
 
-import { QUIET_STATUS } from '../api/memory-service.ts'
 import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { NodeFacts, Overview } from '@baton/shared/insight/overview'
@@ -9,6 +8,7 @@ import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
 import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { overviewOfSurvey } from '../../../node-runtime/src/operator/status/survey-overview.ts'
+import { QUIET_STATUS } from '../api/memory-service.ts'
 import { overviewOf, POLICY, problemsOf } from './overviews.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']
@@ -202,7 +202,13 @@ test('[DG2] nodes that have just started are no split, also if the control plane
 })
 
 test('[DG2] `baton status` takes the state of the chain from the overviews, as the simulator judges them', () => {
-  const status = { ...QUIET_STATUS, node: 'c1-n1', role: 'master', height: 9, chain: { lastBlockMsAgo: 10, stands: null } }
+  const status = {
+    ...QUIET_STATUS,
+    node: 'c1-n1',
+    role: 'master',
+    height: 9,
+    chain: { lastBlockMsAgo: 10, stands: null },
+  }
   const chain = { height: 9, lastBlockMsAgo: null, stands: false }
   const answer = { status, health: { reasons: [], warnings: [] }, overview: { ...whole(), node: 'c1-n1', chain } }
   expect(overviewOfSurvey([{ cluster: 'c1', node: 'c1-n1', answer, linked: null }] as never).chain).toEqual(chain)
@@ -213,7 +219,11 @@ test('[DG2] `baton status` drops an earlier word of the control plane when all n
   const splitIn = (overview: Overview, answers: (node: NodeFacts) => boolean) => {
     const asked = overview.clusters.flatMap(({ cluster, nodes }) =>
       nodes.filter(answers).map(({ node }) => {
-        const answer = { status: { ...QUIET_STATUS, node, split }, health: { reasons: [], warnings: [] }, overview: { ...overview, node } }
+        const answer = {
+          status: { ...QUIET_STATUS, node, split },
+          health: { reasons: [], warnings: [] },
+          overview: { ...overview, node },
+        }
         return { cluster, node, answer, linked: null }
       }),
     )

@@ -73,6 +73,7 @@ async function running(
     blockDamaged: ignore,
     archived: ignore,
     unknownName: ignore,
+    stateDamaged: ignore,
     load,
   }
   const apiThread = await startApiThread(settings, calls, failed.resolve)

@@ -41,7 +41,12 @@ const silent: Source = () => new Promise(() => {})
 const signed =
   (reply: ControlReply, change: Partial<Answer> = {}, by = AUTHORITY): Source =>
   async ({ statement, nonce }) => {
-    const answer = { statement, nonce: nonce!, reply: JSON.stringify({ t: 'reply', request: nonce, ...reply }), ...change }
+    const answer = {
+      statement,
+      nonce: nonce!,
+      reply: JSON.stringify({ t: 'reply', request: nonce, ...reply }),
+      ...change,
+    }
     return { ...reply, signed: await signStatement('answer', answer, by.privateKey) }
   }
 
@@ -114,8 +119,6 @@ test.each([
 test('[RG12] a silent carrier does not delay the answer of another one', async () => {
   expect(await network({ 'c1-b': silent, 'c2-a': silent, 'c3-a': signed(ALIVE) }).ask()).toEqual(ALIVE)
 })
-
-
 
 test('[RG12] an attempt goes to eight nodes of other clusters, and always to the last one that has helped', async () => {
   const sources = Array.from({ length: 12 }, (_, n) => [`c2-n${n}`, n === 5 ? signed(ALIVE) : plain(UNREACHABLE)])

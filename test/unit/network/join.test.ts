@@ -62,7 +62,9 @@ async function authority(genesis: Genesis = GENESIS, notices: readonly Jws[] = [
       return void response.end(JSON.stringify({ usesLeft: 0 }))
     }
     if (request.url?.endsWith('/notices')) return void response.end(JSON.stringify({ notices }))
-    response.end(JSON.stringify(what === 'nodes' ? { recordedPolicy: 0, nodes: nodes[cluster!], neverStarted: [] } : genesis))
+    response.end(
+      JSON.stringify(what === 'nodes' ? { recordedPolicy: 0, nodes: nodes[cluster!], neverStarted: [] } : genesis),
+    )
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())

@@ -20,7 +20,6 @@ test('[RG2, EL5] the founder’s grant repeats the challenge of the session that
   expect(cluster.registry.lastGrant.nonce).toBe(`challenge-${cluster.session(A)}`)
 })
 
-
 test('[RG2] refuses requests before the founding', () => {
   const cluster = new RegistryUnderTest()
   const confirm = { kind: 'confirm', from: REQUEST, node: A, token: token(1) } as const

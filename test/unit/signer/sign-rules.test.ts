@@ -112,4 +112,3 @@ test('[SG1] every step of the present round is repeated with its date, until the
   cluster.ask(5, 1, 'precommit', A)
   expect([cluster.ask(5, 0, 'prevote', A).kind, cluster.ask(5, 1, 'prevote', A).kind]).toEqual(['refuse', 'refuse'])
 })
-

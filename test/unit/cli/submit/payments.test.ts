@@ -76,7 +76,10 @@ test('[CLI14] a pipe that must be checked as a whole is refused above the limit,
   const { at, submit, node } = await hired()
   execFileSync('mkfifo', [at('pipe')])
   const written = writeFile(at('pipe'), `${pay(1, 1)}\n`.repeat(5))
-  expect(await submit('pipe', { yes: true })).toEqual({ status: 65, said: expect.stringContaining('too long for a pipe at line 4') })
+  expect(await submit('pipe', { yes: true })).toEqual({
+    status: 65,
+    said: expect.stringContaining('too long for a pipe at line 4'),
+  })
   await written
   expect(node.service.submitted).toEqual([])
 })
