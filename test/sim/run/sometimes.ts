@@ -20,7 +20,6 @@ export const SOMETIMES: readonly string[] = [
   'claim refused STALE_VERSION',
   'claim refused NOT_ELECTABLE',
   'claim refused UNREACHABLE',
-  'claim refused LOWER_TOKEN',
   'round above 0',
   'round above 3',
   'timedOut',
