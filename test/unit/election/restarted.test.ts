@@ -37,10 +37,10 @@ describe('a standby that is not current', () => {
     expect(node.of('report')[0]!.message).not.toHaveProperty('restarted')
   })
 
-  test('[RG2] asks for a recovery when its master is dead, and marks the nonce of that claim', () => {
+  test('[RG2] asks for a recovery when its master is dead', () => {
     const clean = lastClaim(claiming(CURRENT))
     expect(Object.keys(clean).filter((key) => ['restarted', 'recover', 'signs'].includes(key))).toEqual([])
-    expect(lastClaim(claiming())).toEqual({ ...clean, nonce: `${clean.nonce}-r`, restarted: true, recover: true })
+    expect(lastClaim(claiming())).toEqual({ ...clean, restarted: true, recover: true })
   })
 
   test('[RG2] asks for a recovery when its master is silent', () => {

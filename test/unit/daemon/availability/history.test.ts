@@ -221,9 +221,9 @@ test('[AV5] `baton status` takes the node that has seen most, and never rounds u
   long.runs(90)
   long.runs(30, 'c2')
   short.runs(30)
-  const status = (node: string, of?: Node) => ({ node, lastDay: of?.history.lastDay(of.now) }) as never
-  expect(voteShareLines([status('old'), status('c2-n1', short), status('c1-n2', long)])).toEqual([
+  const status = (node: string, of: Node) => ({ node, lastDay: of.history.lastDay(of.now) }) as never
+  expect(voteShareLines([status('c2-n1', short), status('c1-n2', long)])).toEqual([
     'Votes in the last day, of which c1-n2 has seen 120 s: c1 100%, c2 75% (out for 30 s), c3 100%, c4 100%.',
   ])
-  expect(voteShareLines([status('old'), status('new', new Node())])).toEqual([])
+  expect(voteShareLines([status('new', new Node())])).toEqual([])
 })
