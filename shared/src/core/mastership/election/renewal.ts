@@ -23,8 +23,9 @@ export function renewToken(step: CurrentStep): void {
   const lacksLog = log.lacks?.some((node) => known.syncSet.includes(node)) === true
   if (lacksLog ? !isOverdue(state, now) : !isOutdated) return
   const claim = makeClaim(state, known, { kind: 'own' }, now, lacksLog)
-  const isRepeat = renewal?.claim.nonce === claim.nonce && renewal.claim.version === claim.version
-  if (isRepeat && now - renewal.at < config.masterTtlMs) return
+  const last = renewal?.claim
+  const isRepeat = last?.nonce === claim.nonce && last.version === claim.version && last.recover === claim.recover
+  if (isRepeat && now - renewal!.at < config.masterTtlMs) return
   setState(step, { renewal: { at: now, request: state.counters.request, claim } })
   askFor(step, claim)
 }
