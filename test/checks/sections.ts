@@ -267,7 +267,6 @@ function fullParts(): readonly Part[] {
         'micromamba',
         'systemd-nspawn',
         'debian-root',
-        'baton-0.3.0',
         'rpm',
         'umoci',
         'bubblewrap',
@@ -299,7 +298,12 @@ function fullParts(): readonly Part[] {
       commands: ['node test/kubernetes/main.ts'],
     },
     { name: 'drills', runs: 'beside-any', files: long('drill*') },
-    { name: 'restarts', runs: 'beside-any', files: long('restarts*', 'roll', 'old-disk', 'mixed-versions') },
+    {
+      name: 'restarts',
+      runs: 'beside-any',
+      needs: ['iproute2'],
+      files: long('restarts*', 'roll', 'old-disk', 'mixed-versions', 'stopped-upgrade'),
+    },
     {
       name: 'operations',
       runs: 'beside-any',

@@ -75,13 +75,6 @@ const TOOLS = {
   knip: kept('knip-6.49.0', 'node_modules/.bin/knip', 'npm install --prefix . knip@6.49.0'),
   // The oldest Node that the README promises, with the npm that it came with.
   'node-18': kept('node-18', 'node_modules', `npm install --prefix . node-linux-${process.arch}@18.0.0 npm@8.6.0`),
-  // It needs the history of the repository.
-  'baton-0.3.0': kept(
-    'baton-0.3.0',
-    'baton-node-0.3.0.tgz',
-    `mkdir source; git -C '${join(import.meta.dirname, '../..')}' archive 13d984bc | tar -x -C source
-    (cd source && npm pack -w node-runtime --pack-destination ..); rm -r source`,
-  ),
 } satisfies Record<string, Tool>
 
 export type ToolName = keyof typeof TOOLS
@@ -108,7 +101,7 @@ export function toolEnvironment(): Record<'PATH' | 'PYTHONPATH' | `COMETBFT${'' 
 }
 
 /** Of a tool that is not in PATH. */
-export function toolPath(name: 'sdkd' | 'syft' | 'node-18' | 'debian-root' | 'baton-0.3.0'): string {
+export function toolPath(name: 'sdkd' | 'syft' | 'node-18' | 'debian-root'): string {
   return TOOLS[name].programs[0]!
 }
 

@@ -26,13 +26,13 @@ const MOST_WORDS: Readonly<Record<string, number>> = {
   docs: 600,
   'docs/formats': 5_700,
   'docs/ledger': 19_050,
-  'docs/network': 14_450,
+  'docs/network': 14_550,
   'docs/operate': 12_800,
   'docs/reference': 14_050,
   'docs/samples': 2_950,
   'docs/start': 4_050,
   'docs/storage': 6_400,
-  'docs/upgrade': 4_800,
+  'docs/upgrade': 2_300,
   'docs/validator': 8_600,
 }
 

@@ -97,7 +97,7 @@ async function kill(network: E2eNetwork, node: string): Promise<void> {
 }
 
 /** Copies the data folder of a running node. The returned function kills the node, and puts the copy back. */
-export function snapshot(network: E2eNetwork, node: string): () => Promise<void> {
+function snapshot(network: E2eNetwork, node: string): () => Promise<void> {
   const { dataFolder } = network.node(node).files
   const copy = mkdtempSync(join(network.folder, 'copy-'))
   const filter = (path: string) => !KEPT.test(basename(path)) && !statSync(path).isSocket()

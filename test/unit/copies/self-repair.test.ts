@@ -43,7 +43,7 @@ async function wrongNode({ hasArbiter = true, aheadMin = 100, alter }: Scene = {
       peers: new Map([['c1-1', master]]),
       log: { complete: false },
     },
-    results: { verifying: null, differing: { at: 4, ofResultSince: -1e6 } },
+    results: { verifying: null, damage: null, differing: { at: 4, ofResultSince: -1e6 } },
   }
   const giving = { ...donor, folder, trust: new NoticeBook(GENESIS).trust, changes: [] }
   const { node, questions, stop } = linkedTo(giving, alter, { config: { dataFolder }, store, state: () => state })

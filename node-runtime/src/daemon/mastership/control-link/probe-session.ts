@@ -7,7 +7,7 @@ import { failureOf } from '../../../platform/http/http-exchange.ts'
 import { USER_AGENT } from '../../../platform/program/version.ts'
 import { jsonIn } from '../../../platform/text/json-in.ts'
 import { HANDSHAKE_MS_MAX } from './constants.ts'
-import type { Risk } from './probe.ts'
+import type { Risk } from './risk.ts'
 import { controlSocket } from './session.ts'
 
 const MOVED =

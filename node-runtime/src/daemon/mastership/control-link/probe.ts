@@ -11,11 +11,7 @@ import { exchange, failureOf } from '../../../platform/http/http-exchange.ts'
 import type { Node } from '../../node.ts'
 import { HANDSHAKE_MS_MAX } from './constants.ts'
 import { probeSession } from './probe-session.ts'
-
-export interface Risk {
-  readonly what: 'connection' | 'registry' | 'certificate' | 'disk'
-  readonly why: string
-}
+import type { Risk } from './risk.ts'
 
 interface Expected {
   readonly genesis: string
