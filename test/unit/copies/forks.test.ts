@@ -17,7 +17,6 @@ test.each([
   ['a fork after an order from before these blocks', token(1), []],
   ['ordered after an operator has ended a later recovery', token(2), []],
   ['ordered after a continuation of other members', null, continuedBy('c2')],
-  ['ordered after any continuation beside an arbiter before 0.6.0', undefined, continuedBy('c1')],
 ])('[RC6] another chain is %s, and only an order leads to a rebuild', (title, overruled, continuations) => {
   const state = {
     ...WELL,

@@ -113,10 +113,11 @@ export function queryView(
 /** Null when this node has not executed the transaction. Throws `STORAGE_DAMAGED`. */
 export function readExecuted(
   hash: HashFunction,
-  reader: Pick<ChainReader, 'transaction' | 'block'>,
+  reader: Pick<ChainReader, 'transaction' | 'checkAbsent' | 'block'>,
   id: Hash,
 ): ReturnType<QueryView['executed']> {
   const found = reader.transaction(id)
+  if (found === null) reader.checkAbsent?.(id)
   if (found === null || found.receipt.length === 0) return null
   const { height, index } = found
   const stored = readOf(height, () => reader.block(height))
