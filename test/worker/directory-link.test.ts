@@ -26,7 +26,7 @@ test('[HI1] a grant that the directory does not take is an alert, also for the n
       clock: { wallNow: () => world.now as UnixMs },
     }
     const link = () => new DirectoryLink(parts, { of: async () => ({}) } as unknown as Credentials)
-    const granted = { status: 'founded', members: new Map(), lastGrant: { generation: 9, epoch: 9 } }
+    const granted = { status: 'founded', nodes: new Map(), lastGrant: { generation: 9, epoch: 9 } }
     const alertsAfter = async (ms: number) => {
       world.now += ms
       await link().tell(() => granted as unknown as Registry)
