@@ -67,7 +67,7 @@ test('[CLI29] each step that the founding and a change print works where it was 
   const owner = '--genesis trade/genesis.json --owner-key c1.owner.json'
   const token = await done(`operator create --cluster c1 --role operator --name Ann --expires 1d ${owner} --out token`)
   const revoke = nextIn(token, { TEXT: 'gone', FILE: 'c1.owner.json' })
-  expect(await done(revoke.replace('--authority-url URL', '--out revoked.jws'))).toContain('written to')
+  expect(await done(revoke.replace('--authority-url URL', '--out revoked.jws --yes'))).toContain('written to')
 })
 
 test('[CLI1, MB62] a removal before the first block is refused with its cause', async () => {

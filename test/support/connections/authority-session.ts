@@ -33,6 +33,8 @@ export async function openSession(url: string, cluster: ClusterId): Promise<Open
       protocol: CONTROL_PROTOCOL,
       priority: 0,
       noFailover: false,
+      instance: { id: challenge.challenge, place: 'test' },
+      hasGrant: false,
     },
     NODE.privateKey,
   )
