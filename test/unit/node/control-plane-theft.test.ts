@@ -2,6 +2,7 @@
 
 import type { ClusterId, Epoch, NodeId, Version } from '@baton/shared/base/ids'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import type { NodeInput } from '@baton/shared/core/node/io'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Grant } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
@@ -230,4 +231,28 @@ test('[ID4, RG4] a view that removes a node from the sync set is ignored when it
   expect(host.disk.required?.syncSet).toContain(N(2))
   submitsUntilAcknowledged(world, 2)
   expect(violations(world)).toEqual([])
+})
+
+test('[ID4, RG4] a removal that the master signed before the node came back does not count again', () => {
+  const world = clusterOfThree()
+  const host = world.host(N(1))
+  world.kill(N(3))
+  world.kill(N(2))
+  expect(world.run(20_000, () => syncSetOf(world, C1).length === 1)).toBe(true)
+  world.run(500)
+  const removal = host.state.log.reshape
+  // The thief withholds the proof of the addition, so the removal stays the newest reshape that the master has.
+  const feed = host.feed.bind(host)
+  host.feed = (input, taken) => {
+    if (input.kind !== 'syncSet') feed({ ...input, reshape: undefined, syncSet: undefined } as NodeInput, taken)
+  }
+  world.start(N(2))
+  expect(world.run(20_000, () => syncSetOf(world, C1).length === 2)).toBe(true)
+  world.run(500)
+  expect(host.state.log.reshape).toEqual(removal)
+
+  const view = host.state.election.view!
+  host.feed({ kind: 'view', view: { ...view, version: (view.version + 1) as Version, syncSet: [host.node] } })
+  world.run(50)
+  expect(host.disk.required?.syncSet).toContain(N(2))
 })
