@@ -271,9 +271,12 @@ describe('writes', () => {
   test('[API32] a transaction that may have reached a node is said to be refused only for a cause that never ends', async () => {
     const swallowing = await onSubmit((_, response) => response.destroy())
     const refusing = await onSubmit((_, response) => refuse(response, 400, 'TRANSACTION_NETWORK'))
-    const rejecting = (why: string) => onSubmit((_, response) => refuse(response, 409, 'TRANSACTION_REJECTED', why))
+    const rejecting = (refusal: string) =>
+      onSubmit((_, response) => refuse(response, 409, 'TRANSACTION_REJECTED', 'no', { refusal }))
     const stale = await onSubmit((_, response) =>
-      refuse(response.setHeader('x-baton-stale', 'behind'), 409, 'TRANSACTION_REJECTED', 'UNKNOWN_KEY: not yet'),
+      refuse(response.setHeader('x-baton-stale', 'behind'), 409, 'TRANSACTION_REJECTED', 'not yet', {
+        refusal: 'UNKNOWN_KEY',
+      }),
     )
     const strict = await onSubmit((_, response) => refuse(response, 401, 'UNAUTHENTICATED'))
     const forging = await onSubmit((_, response) =>
@@ -288,10 +291,10 @@ describe('writes', () => {
       [swallowing],
       [swallowing, refusing],
       [swallowing, strict],
-      [swallowing, await rejecting('QUOTA_EXCEEDED: until midnight')],
+      [swallowing, await rejecting('QUOTA_EXCEEDED')],
       [stale],
       [forging],
-      [swallowing, await rejecting('VERSION_CONFLICT: k has version 2')],
+      [swallowing, await rejecting('VERSION_CONFLICT')],
       [stale, refusing],
       [dead, refusing],
       [strict],
@@ -327,14 +330,13 @@ describe('writes', () => {
   )
 
   test('[HI4, API31] a node that lacks the earlier ids cannot refuse an expired transaction', async () => {
-    const rejecting = (why: string) => onSubmit((_, response) => refuse(response, 400, 'TRANSACTION_REJECTED', why))
-    const lacking = await rejecting('EXPIRED: its last height was 9. It may have been executed before height 20')
-    const knowing = await rejecting('EXPIRED: its last height was 9')
+    const rejecting = (details: object) =>
+      onSubmit((_, response) => refuse(response, 400, 'TRANSACTION_REJECTED', 'no', details))
+    const lacking = await rejecting({ refusal: 'EXPIRED', mayBeExecuted: true })
+    const knowing = await rejecting({ refusal: 'EXPIRED' })
     const outcomeAt = async (...nodes: string[]) =>
       (await clientOf(nodes)).call('execute', pay('expired')).catch(({ type }) => type)
     expect(await outcomeAt(lacking)).toBe('OutcomeUnknownException')
-    const quoting = await rejecting('VERSION_CONFLICT: EXPIRED: its last height was 9. It may have been executed')
-    expect(await outcomeAt(quoting)).toBe('RefusedException')
     expect(await outcomeAt(lacking, knowing)).toBe('RefusedException')
     expect(await outcomeAt(lacking, node.url)).toMatchObject({ ok: true })
   })
