@@ -186,7 +186,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "the registry of {{ $labels.cluster }} is frozen: the master continues, but no other node can take over"
-          remedy: "baton events {{ $labels.cluster }} shows the cause; then run baton restore raise-generation {{ $labels.cluster }}"
+          remedy: "baton explain {{ $labels.cluster }} names the nodes that the registry waits for: start them, or switch them off and run baton fence"
       - alert: BatonRecovering
         expr: last_over_time(baton_cluster_recovering[5m]) == 1
         for: 2m

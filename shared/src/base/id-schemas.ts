@@ -59,6 +59,7 @@ function compactJws(characters: number): z.ZodType<Jws, Jws> {
   )
 }
 export const jws = compactJws(LIMITS.statementCharacters)
+export const recordJws = compactJws(LIMITS.recordCharacters)
 export const findingsJws = compactJws(LIMITS.findingsCharacters)
 export const answerJws = compactJws(LIMITS.answerCharacters)
 export const masterTableJws = compactJws(LIMITS.masterTableCharacters)

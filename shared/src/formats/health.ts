@@ -23,7 +23,6 @@ type AlertCause =
   /** GU8, of `differs-from-network`. */
   | 'repairs-itself'
   /** RG13, of `cluster-frozen`: the freeze does not end by itself. */
-  | 'frozen-by-operator'
   /** Of `slow-node`: short faults have repeated. */
   | 'recurs'
   /** AR7, of `archive-stuck`: files leave a folder that works. */

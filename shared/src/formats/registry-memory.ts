@@ -1,7 +1,7 @@
 /** RG13: what a node keeps for a registry that has forgotten something. */
 
-import type { ClusterId, Credential, Generation, Jws, NetworkId, NodeId, Token, UnixMs } from '../base/ids.ts'
-import type { QuarantineView, RegistryView } from './registry-view.ts'
+import type { ClusterId, Credential, Generation, Jws, NetworkId, NodeId, PublicKey, Token } from '../base/ids.ts'
+import type { RegistryView } from './registry-view.ts'
 
 /** A registry asks for this generation. The authority signs it, so that no node can invent one. */
 export interface Offer {
@@ -18,7 +18,19 @@ export interface SignedOffer {
   readonly statement: Jws
 }
 
-/** The parts of a view that a restore cannot take from signed statements. */
+/** All that a registry must not forget, besides its last grant and sync set. The authority signs it, so any node can bring it back. */
+export interface RegistryRecord
+  extends Pick<RegistryView, 'network' | 'cluster' | 'generation' | 'epoch' | 'version' | 'lastClean' | 'overruled'>,
+    Pick<RegistryView, 'bars' | 'quarantine' | 'orders' | 'pause' | 'switchover'> {
+  /** The token of the last grant. After a restore it is of an earlier generation. */
+  readonly granted: Token
+  /** The ids of the last orders and pauses. One that is not in force here has ended. */
+  readonly seen: readonly string[]
+  /** ID3: these nodes are admitted, also if their join tokens have expired. */
+  readonly nodes: readonly { readonly node: NodeId; readonly key: PublicKey }[]
+}
+
+/** The parts of a view that a node stores. */
 export const KEPT_FIELDS = {
   generation: true,
   epoch: true,
@@ -31,16 +43,15 @@ export const KEPT_FIELDS = {
   pause: true,
   lastClean: true,
   overruled: true,
+  switchover: true,
+  record: true,
 } as const
 
-export interface KeptView extends Omit<Pick<RegistryView, keyof typeof KEPT_FIELDS>, 'quarantine' | 'overruled'> {
-  /** A stored view may lack these two. */
-  readonly quarantine?: RegistryView['quarantine'] | undefined
-  readonly overruled?: RegistryView['overruled'] | undefined
-  /** The last bars whose end the node has seen. */
-  readonly lifted?: readonly Pick<QuarantineView, 'node' | 'order'>[] | undefined
-  /** The same for pauses, each by the end that was planned for it. */
-  readonly resumed?: readonly UnixMs[] | undefined
+type Later = 'quarantine' | 'overruled' | 'switchover'
+
+/** A stored view may lack the later fields. */
+export type KeptView = Omit<Pick<RegistryView, keyof typeof KEPT_FIELDS>, Later> & {
+  readonly [Name in Later]?: RegistryView[Name] | undefined
 }
 
 export interface RegistryMemory<Promised = Jws> {
@@ -48,15 +59,13 @@ export interface RegistryMemory<Promised = Jws> {
   readonly promised: Promised | null
   /** The other nodes of the cluster, without revoked ones. */
   readonly nodes: readonly NodeId[]
-  /** The last token under which the node has ended a recovery as master. */
+  /** The last token under which the node has ended a recovery as master. An authority of 0.6.0 requires it. */
   readonly recovered: Token | null
   readonly view: KeptView | null
   /** The highest grant of a node that may have lost its disk, and with it a higher grant. Earlier registries would take it for a proof, so it is not shown as one. */
   readonly hearsay?: Credential | undefined
-  /** The node is linked with the other masters of a quorum. They know the grants under which its member has voted, and its votes. */
+  /** Other members get the votes of this cluster, so they can tell what a lost disk has voted. */
   readonly hasWitnesses?: boolean | undefined
-  /** The network has four voters or more, so a voter may have seen a vote of which those witnesses say nothing. */
-  readonly toleratesFaults?: boolean | undefined
   /** All that is shown with this is on disk. Only answers to `wantShown` wait for the commit. */
   readonly isStored: boolean
 }

@@ -92,8 +92,10 @@ export interface LastClean {
   readonly syncSet: readonly NodeId[]
   /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). They must be read too, but end no recovery alone. */
   readonly short?: readonly NodeId[] | undefined
-  /** RG13: a restore has lost which logs seemed incomplete, so there is no fallback. */
+  /** RG13: an operator has fenced a node that may have had later votes, so there is no fallback. */
   readonly needsAll?: boolean | undefined
+  /** RC3: these logs may all be behind, so a fallback needs the word of other members that have forgotten nothing. */
+  readonly needsWitnesses?: boolean | undefined
 }
 
 /** The registry of one cluster as nodes and operators see it. */
@@ -128,8 +130,10 @@ export interface RegistryView {
   readonly holds: readonly Hold[]
   /** Why the registry refuses all grants and changes until it is restored (RG8); null when it is not frozen. */
   readonly frozen: string | null
-  /** RG13: that freeze does not end by itself. */
-  readonly isFrozenByOperator?: true | undefined
+  /** RG13: the nodes that have promised this generation, and were not fenced since. Missing in generation 0. */
+  readonly promised?: readonly NodeId[] | undefined
+  /** RG13: the authority's signed `RegistryRecord` of this version. Missing while the registry is frozen, and from arbiter nodes. */
+  readonly record?: Jws | undefined
   /** The master's statement of the sync set; null while the sync set is the one of the grant. */
   readonly reshape: Jws | null
   /**

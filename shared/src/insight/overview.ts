@@ -108,7 +108,6 @@ export interface ClusterFacts extends ErrorLists {
   readonly recovering: boolean
   readonly frozen: string | null
   /** RG13: that freeze does not end by itself. A node tells that with its alert. */
-  readonly isFrozenByOperator?: true
   /** RG6: an operator has confirmed the fencing, and that still counts. */
   readonly isFenced?: boolean
   readonly pause: PauseView | null

@@ -4,9 +4,9 @@ import { CONFIRM_SIGNER } from '../core/mastership/registry/operators/explain-wa
 import type { Remedy, Step } from '../formats/remedy.ts'
 import { remedyOfAlert } from './alert-remedies.ts'
 import type { ClusterOutcome } from './cluster-outcome.ts'
-import { differs, lastBlockIn } from './lost-log-remedies.ts'
+import { differs } from './lost-log-remedies.ts'
 import { isRetired, nodesOf, silentHolders } from './node-state.ts'
-import { alertWith, type ClusterFacts, hasAlert, type Overview, reachEachOther } from './overview.ts'
+import { type ClusterFacts, hasAlert, reachEachOther } from './overview.ts'
 import { asFallback, freeSuccessor, sparesOf } from './prerequisites.ts'
 import type { AtNode, InCluster, InNetwork, Scene } from './problem.ts'
 import {
@@ -137,7 +137,7 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
   const isCutOff = !overview.controlPlaneUp || nodes.some((node) => hasAlert(node, 'authority-down'))
   if (reasons.includes('no-control-plane') && isCutOff) return reachControlPlane(overview, nodes)
   const needsFencing = reasons.includes('needs-fencing') && !facts.isFenced
-  const override = overrideOf(overview, facts, needsFencing)
+  const override = overrideOf(facts, needsFencing)
   const down = nodes.filter(({ up }) => !up)
   const lastResort = override === null ? [] : [fence(facts), override]
   if (down.length > 0) return reviveFirst(down, lastResort)
@@ -164,9 +164,9 @@ export function ofObstacle({ overview, cluster: facts }: InCluster, { reasons }:
 export function beforeRecovery(place: InCluster): Remedy | null {
   const facts = place.cluster
   if (facts.isFenced) return null
-  const { cluster, policy } = facts
+  const { policy } = facts
   const down = nodesOf([facts]).filter(({ up }) => !up)
-  const confirm = [fence(facts), operate(cluster, 'recovery confirm-fenced')]
+  const confirm = [fence(facts), fenceCommand(facts)]
   const ofPolicy = policy.recovery === 'operator' ? confirm : []
   if (down.length > 0) return reviveFirst(down, ofPolicy)
   const obstacle = ofObstacle(place, place.next)
@@ -176,11 +176,14 @@ export function beforeRecovery(place: InCluster): Remedy | null {
 /** RG13: the registry restores itself when every node answers, also an evicted one. */
 export function endFreeze(facts: ClusterFacts): Remedy {
   const away = facts.nodes.filter(({ up, obstacles }) => !up && !obstacles.includes('revoked'))
-  const byHand = decide('operate/restore.md')
-  if (away.length === 0) return remedy([byHand])
-  const { steps, otherwise } = reviveFirst(away, [fence(facts), operate(facts.cluster, 'restore accept-incomplete')])
-  const isToldByNode = facts.nodes.some((node) => alertWith(node, 'frozen-by-operator'))
-  return remedy(facts.isFrozenByOperator || isToldByNode ? [...steps, byHand] : steps, otherwise)
+  if (away.length === 0) return remedy([decide('operate/recovery.md#the-control-plane')])
+  return reviveFirst(away, [fence(facts), fenceCommand(facts)])
+}
+
+/** If every node runs, there is none to name: the lost disks have been replaced. */
+function fenceCommand({ cluster, nodes }: ClusterFacts): Step {
+  const off = names(nodes.filter(({ up }) => !up))
+  return off.length === 0 ? operate(cluster, 'recovery continue') : operate(cluster, 'fence', off.join(' '))
 }
 
 /** An evicted or revoked node may run too. */
@@ -189,16 +192,10 @@ function fence({ nodes }: ClusterFacts): Step {
 }
 
 /** The command with which an operator lets the cluster go on without its lost nodes. */
-function overrideOf(
-  overview: Overview,
-  { cluster, nodes, isFenced }: ClusterFacts,
-  needsFencing: boolean,
-): Step | null {
-  const stuck = nodes.find((node) => hasAlert(node, 'recovery-stuck'))
-  // RC5: only `continue` waits until the master has the blocks of the other nodes.
-  const isBehind = (stuck?.height ?? Infinity) < lastBlockIn(overview.clusters)
-  if (stuck !== undefined) return operate(cluster, isBehind ? 'recovery continue' : 'recovery end')
+function overrideOf(facts: ClusterFacts, needsFencing: boolean): Step | null {
+  const { cluster, nodes, isFenced } = facts
+  if (nodes.some((node) => hasAlert(node, 'recovery-stuck'))) return operate(cluster, 'recovery continue')
   const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
   if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
-  return needsFencing || (waiting !== undefined && !isFenced) ? operate(cluster, 'recovery confirm-fenced') : null
+  return needsFencing || (waiting !== undefined && !isFenced) ? fenceCommand(facts) : null
 }

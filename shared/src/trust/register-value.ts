@@ -37,7 +37,7 @@ export async function verifyRegisterValue(
   if (!holder.ok) return holder
   const granted = peekGrant(proof)
   if (!granted.ok) return granted
-  const recorded = JSON.stringify(sorted(grantOf(registry, lastGrant)))
+  const recorded = JSON.stringify(sorted(grantOf(registry, { ...lastGrant, lastClean: undefined })))
   if (JSON.stringify(sorted(granted.value)) !== recorded) {
     return invalid('the arbiter nodes have signed a different grant than it records')
   }
@@ -49,5 +49,7 @@ function invalid(why: string): Failure {
 }
 
 function sorted(grant: object): readonly (readonly [string, unknown])[] {
-  return Object.entries(grant).sort(([a], [b]) => (a < b ? -1 : 1))
+  return Object.entries(grant)
+    .filter(([, value]) => value !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
 }

@@ -11,7 +11,6 @@ import { isoDate } from '../base/iso-date.ts'
 import { LIMITS } from '../base/limits.ts'
 import type { OperatorAction } from '../core/mastership/registry/messages.ts'
 import type { OperatorRole } from '../formats/statements/types.ts'
-import { orderViewSchema } from './control-schemas.ts'
 
 const text = z.string().trim().min(1).max(LIMITS.operatorTextCharacters)
 
@@ -66,9 +65,9 @@ export function operationStatus(code: ErrorCode): number {
   return own[code] ?? ERROR_CODES[code].status
 }
 
-/** MJ1: why operations for restoring a registry (RG8) do not apply to one kept by arbiter nodes; null for other operations. */
+/** MJ1: why a registry that arbiter nodes keep cannot be frozen (RG8); null for other operations. */
 export function restoreRefusal(name: OperatorAction['act'], cluster: ClusterId): string | null {
-  if (name !== 'freeze' && name !== 'raise-generation' && name !== 'accept-incomplete-restore') return null
+  if (name !== 'freeze') return null
   return `the registry of ${cluster} is replicated by its arbiter nodes: it has no backup and cannot be restored (MJ1)`
 }
 
@@ -121,38 +120,23 @@ export const OPERATIONS: { readonly [Name in OperatorAction['act']]: OperationRo
     (body, now) => ({ act: 'pause', until: (now + body.forMs) as UnixMs }),
   ),
   resume: operation('operator', 'End a pause (RG10)', {}, () => ({ act: 'resume' })),
-  'confirm-fenced': operation(
-    'operator',
-    'Confirm that the hosts of the lost master are switched off or disconnected (RG6)',
-    {},
-    () => ({
-      act: 'confirm-fenced',
-    }),
+  fence: operation(
+    'owner',
+    'State that these hosts are switched off or disconnected (RG6, RG13)',
+    { nodes: id.nodeIds },
+    ({ nodes }) => ({ act: 'fence', nodes }),
   ),
   'allow-data-loss': operation('owner', 'Let a node take over once, even if data is lost (RG6)', { node }, (body) => ({
     act: 'allow-data-loss',
     node: body.node,
   })),
   'end-recovery': operation('owner', 'End a recovery that cannot complete (RC4)', {}, () => ({ act: 'end-recovery' })),
-  freeze: operation('operator', 'Refuse all grants and changes until the generation is raised (RG8)', {}, () => ({
-    act: 'freeze',
-  })),
-  'raise-generation': operation(
-    'owner',
-    'Start the restore of a registry that has lost data (RG8)',
-    {
-      generation: id.generation,
-      bars: id.nodeIds.default([]),
-      orders: z.array(orderViewSchema).max(LIMITS.activeOrders).default([]),
-    },
-    ({ generation, bars, orders }) => ({ act: 'raise-generation', generation, bars, orders }),
-  ),
-  'accept-incomplete-restore': operation(
-    'owner',
-    'Complete a restore without the nodes that have not reported (RG8)',
+  freeze: operation(
+    'operator',
+    'Refuse all grants and changes until the nodes have restored the registry (RG8)',
     {},
     () => ({
-      act: 'accept-incomplete-restore',
+      act: 'freeze',
     }),
   ),
 }

@@ -4,16 +4,7 @@ import type { Span } from '@baton/shared/core/chain/retention/inventory'
 import { type Command, Option } from 'commander'
 import { list } from '../../platform/program/command-io.ts'
 import { GIVE_UP } from '../give-up.ts'
-import {
-  asOperator,
-  collect,
-  externalKeyOptions,
-  lazy,
-  type ParsedOptions,
-  period,
-  wholeNumberFromZero,
-  withSources,
-} from '../options.ts'
+import { asOperator, collect, externalKeyOptions, lazy, type ParsedOptions, period, withSources } from '../options.ts'
 
 const YES = ['--yes', 'do not ask for confirmation'] as const
 
@@ -31,7 +22,6 @@ export function addCommands(program: Command) {
     resume: addResume(program),
     evictAndClear: addEvictAndClear(program),
     recovery: addRecovery(program),
-    restore: addRestore(program),
   }
 }
 
@@ -145,56 +135,24 @@ function addEvictAndClear(parent: Command): void {
 }
 
 function addRecovery(program: Command): void {
+  asOperation(program.command('fence'))
+    .description('state that these hosts are switched off, so that no recovery or restore waits for them')
+    .argument('<nodes...>')
+    .option(...YES)
+    .action(lazy(async () => (await import('./recovery.ts')).fence))
   const recovery = program.command('recovery').description('recover a cluster that has lost nodes of its sync set')
-  asOperation(recovery.command('confirm-fenced'))
-    .description('confirm that the lost hosts of the sync set are switched off or disconnected')
-    .argument('<cluster>')
-    .option(...YES)
-    .action(lazy(async () => (await import('./recovery.ts')).confirmFenced))
-  asOperation(recovery.command('allow-data-loss'))
-    .description('let a node take over once, although it lacks log entries of the lost nodes')
-    .argument('<node>')
-    .option(...YES)
-    .action(lazy(async () => (await import('./recovery.ts')).allowDataLoss))
-  asOperation(recovery.command('end'))
-    .description('end a recovery that cannot finish by itself; the cluster votes at once')
-    .argument('<cluster>')
-    .option(...YES)
-    .option(...GIVE_UP)
-    .action(lazy(async () => (await import('./recovery.ts')).endRecovery))
   asOperation(recovery.command('continue'))
-    .description('vote again after the side that ran the chain alone is lost for good; its last blocks are given up')
+    .description('vote again with the logs and blocks that are here; what only lost disks had is given up')
     .argument('<cluster>')
     .option(...YES)
     .option(...GIVE_UP)
     .action(lazy(async () => (await import('./continue-without.ts')).continueWithout))
-}
-
-function addRestore(program: Command) {
   const restore = program.command('restore').description('restore a cluster whose registry is an old copy')
   asOperation(restore.command('freeze'))
-    .description('freeze the registry: no other node can take over until the generation is raised')
+    .description('freeze the registry: no other node can take over until the nodes have restored it')
     .argument('<cluster>')
     .option(...YES)
-    .action(lazy(async () => (await import('./restore.ts')).freeze))
-  const raiseGeneration = asOperation(restore.command('raise-generation'))
-    .description('start a new generation of the registry from what the nodes have stored')
-    .argument('<cluster>')
-    .option('--to <generation>', 'new generation (default: one more than recorded)', wholeNumberFromZero)
-    .option(
-      '--bar <node>',
-      'bar this node again (if it was evicted, use `baton evict` first); repeat it for more nodes',
-      collect,
-    )
-    .option('--order <node>', 'order the replacement of this node again; repeat it for more nodes', collect)
-    .option(...YES)
-  raiseGeneration.action(lazy(async () => (await import('./restore.ts')).raiseGeneration))
-  asOperation(restore.command('accept-incomplete'))
-    .description('restore a frozen registry without the nodes that do not answer; fence them first')
-    .argument('<cluster>')
-    .option(...YES)
-    .action(lazy(async () => (await import('./restore.ts')).acceptIncomplete))
-  return { raiseGeneration }
+    .action(lazy(async () => (await import('./recovery.ts')).freeze))
 }
 
 /** Only a dangerous operation has `--yes`. */

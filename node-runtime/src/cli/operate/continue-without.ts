@@ -1,8 +1,9 @@
-/** `baton recovery continue` (RG6, RC4): a cluster votes again without its lost master and standbys, although no other cluster can vouch for that. */
+/** `baton recovery continue` (RG6, RC4): a cluster votes again with what it has, although no other cluster can vouch for that. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { reachable } from '@baton/shared/core/chain/retention/inventory'
 import { successors } from '@baton/shared/core/mastership/succession'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, ToldStatus } from '../../client/authority-client.ts'
@@ -12,7 +13,7 @@ import { connected } from '../operator-connection.ts'
 import { awaitBlocks, requireConsent } from './await-blocks.ts'
 import type { OperationOptions } from './commands.ts'
 import { founded } from './current-master.ts'
-import { hasWrongChain, inventoryLines, inventoryOf, type Tip } from './known-sources.ts'
+import { hasWrongChain, type Inventory, inventoryLines, inventoryOf, type Tip } from './known-sources.ts'
 import { lookUntil } from './look-until.ts'
 import { type Operation, perform } from './perform.ts'
 
@@ -28,6 +29,7 @@ const LISTENS_WITHIN_MS = 3 * LIMITS.lostAfterMs
 export async function continueWithout(cluster: string, given: OperationOptions): Promise<void> {
   const options = { ...given, reason: given.reason ?? 'baton recovery continue' }
   await connected({ cluster }, options, async ({ client }) => {
+    if (!(await restoreFirst(client, cluster, options))) return
     let next = await nextStep(client, cluster)
     if (next.operation !== null) requireConsent(cluster, next.inventory, options.giveUp)
     if (next.operation !== null && options.dryRun !== true) {
@@ -36,7 +38,7 @@ export async function continueWithout(cluster: string, given: OperationOptions):
         why: options.reason,
         dryRun: true,
       })
-      process.stderr.write(`${inventoryLines(next.inventory)}\n${dangerFor(cluster)}\n`)
+      process.stderr.write(`${inventoryLines(next.inventory)}\n${dangerFor(next.state, next.inventory)}\n`)
       await confirm(cluster, options.yes)
       // The lost nodes may have come back while the operator read that.
       next = await nextStep(client, cluster)
@@ -53,13 +55,34 @@ export async function continueWithout(cluster: string, given: OperationOptions):
   })
 }
 
-function dangerFor(cluster: string): string {
+function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies }: Inventory): string {
+  const logs = lastClean === null ? syncSet : [...lastClean.syncSet, ...(lastClean.short ?? [])]
+  const last = reachable(0, copies)
   return [
-    `${cluster} will vote again without its lost nodes. If enough members do this, the chain continues from the last block that their remaining nodes`,
-    'have. Later blocks, which only the lost nodes have, are given up, although clients were told that they are decided.',
-    'So are the changes of the members in those blocks.',
-    'If the lost nodes can be started again, do that instead: then nothing is lost.',
-  ].join(' ')
+    `${cluster} will vote again without what it has lost.`,
+    `Blocks at stake: all after block ${last}. If enough members do this, they are given up, with their changes of the members, although clients were told that they are decided.`,
+    `Votes at stake: those after block ${last} that only a lost or old log${logs.length === 0 ? '' : ` of ${logs.join(', ')}`} had. ${cluster} first adopts those that the other members hold, and may contradict the rest.`,
+    'If the lost nodes can be started again with their disks, do that instead: then nothing is lost.',
+  ].join('\n')
+}
+
+/** RG13: a registry that waits for a lost disk is restored with what its nodes have. That gives up nothing yet. False: a dry run ends here. */
+async function restoreFirst(client: AuthorityClient, cluster: string, options: OperationOptions): Promise<boolean> {
+  if ((await client.status(cluster)).nextGeneration === undefined) return true
+  const danger = `The registry of ${cluster} will be restored without the lost disks. ${cluster} then does not vote until it has recovered.`
+  if ((await perform(client, { name: 'fence', cluster, fields: { nodes: [] }, danger }, options)) === null) return false
+  const restored = await lookUntil(GRANT_WITHIN_MS, async () => {
+    const { state } = await client.status(cluster)
+    return state?.frozen === null ? state : null
+  })
+  if (restored === null) {
+    throw new BatonError('CLUSTER_FROZEN', `the registry of ${cluster} is not restored yet`, {
+      remedy: `see what is missing with \`baton explain ${cluster}\`, then repeat the command`,
+    })
+  }
+  // The next master reads the logs at hand.
+  await until(client, cluster, OWN_END_MS, ({ recovering }) => !recovering)
+  return true
 }
 
 /** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
@@ -125,7 +148,7 @@ async function endRecovery(
 }
 
 /** Waits until a recovering master has all blocks at hand. The master may change meanwhile, and the next one may lack blocks too. */
-export async function withAllBlocks(
+async function withAllBlocks(
   client: AuthorityClient,
   state: RegistryView,
   options: OperationOptions,

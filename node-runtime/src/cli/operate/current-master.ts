@@ -17,12 +17,8 @@ export async function founded(client: AuthorityClient, cluster: string): Promise
   }
   // An arbiter node that has just started knows no registry either. It refuses to explain, with that reason.
   await client.explain(cluster)
-  throw new BatonError(
-    'NOT_ELECTABLE',
-    `${cluster} has no master yet: the founder named in genesis has not registered`,
-    {
-      why: 'the first master of a cluster is its founder, which has not reached the arbiter yet',
-      remedy: 'start the founder, then repeat the command',
-    },
-  )
+  throw new BatonError('NOT_ELECTABLE', `${cluster} has no master yet`, {
+    why: 'the first master of a cluster is its founder, once the first nodes have reached the arbiter',
+    remedy: `start the nodes that \`baton explain ${cluster}\` names, then repeat the command`,
+  })
 }

@@ -1,34 +1,35 @@
-/** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
+/** `baton fence` and `baton restore freeze`. */
 
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions } from './commands.ts'
-import { withAllBlocks } from './continue-without.ts'
-import { founded } from './current-master.ts'
-import { inventoryLines, inventoryOf } from './known-sources.ts'
+import { lookUntil } from './look-until.ts'
 import { connectAndPerform, perform } from './perform.ts'
 
-/** RG6. */
-export async function confirmFenced(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `You confirm that no lost host of the sync set of ${cluster} can still sign. If one can, it may contradict the cluster.`
-  await connectAndPerform(options, { name: 'confirm-fenced', cluster, danger })
-}
-
-/** RG6. */
-export async function allowDataLoss(node: string, options: OperationOptions): Promise<void> {
-  await connected({ node }, options, async ({ client, operator }) => {
-    const danger = `${node} may take over once. Log entries that it lacks are lost, and the cluster does not vote until it has recovered.`
-    const { cluster } = operator
-    await perform(client, { name: 'allow-data-loss', cluster, fields: { node }, danger }, options)
+/** RG6, RG13. A host that has just gone off still counts as heard, so the command waits for its silence. */
+export async function fence(nodes: readonly string[], options: OperationOptions): Promise<void> {
+  await connected({ node: nodes[0]! }, options, async ({ client, operator: { cluster } }) => {
+    let running: string | undefined
+    const isOff = await lookUntil(2 * LIMITS.standbySilentMs, async () => {
+      const heard = (await client.status(cluster)).heard.filter(({ node }) => nodes.includes(node))
+      running = heard.find(
+        (one) => one.session === 'open' && (one.reportAgeMs ?? Infinity) < LIMITS.standbySilentMs,
+      )?.node
+      return running === undefined || null
+    })
+    if (isOff === null) {
+      throw new BatonError('BAD_REQUEST', `${running} still reports to the arbiter: nothing was done`, {
+        remedy: `switch its host off, or leave it out. If it has lost its disk, run \`baton recovery continue ${cluster}\``,
+      })
+    }
+    const danger = `You state that no process of ${nodes.join(', ')} runs. If one does, it may contradict the votes of ${cluster}.`
+    await perform(client, { name: 'fence', cluster, fields: { nodes }, danger }, options)
   })
 }
 
-/** RC4. */
-export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one lacks a log or has an old disk, votes may conflict.`
-  await connected({ cluster }, options, async ({ client }) => {
-    const { state } = await founded(client, cluster)
-    await withAllBlocks(client, state, options)
-    const lines = inventoryLines(await inventoryOf(client, cluster))
-    await perform(client, { name: 'end-recovery', cluster, danger: `${lines}\n${danger}` }, options)
-  })
+/** RG8. */
+export async function freeze(cluster: string, options: OperationOptions): Promise<void> {
+  const danger = `The registry of ${cluster} will be frozen: the master continues, but no other node can take over until every node has answered.`
+  await connectAndPerform(options, { name: 'freeze', cluster, danger })
 }

@@ -96,7 +96,7 @@ export function openMastership(
             config,
             identity,
             () => membership.certificate,
-            () => ({ instance: twins.instance(), hasGrant: shownBy(state()).credential !== null }),
+            () => ({ instance: twins.instance(), shown: shownBy(state()) }),
           ),
           clock,
           handler: bridge,

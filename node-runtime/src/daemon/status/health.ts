@@ -41,7 +41,6 @@ export interface HealthPorts {
   readonly authorityRefuses: string | null
   /** RG8: why the control plane can grant nothing, although it answers. */
   readonly frozen?: string | null
-  readonly isFrozenByOperator?: boolean
   readonly whyAuthorityDown?: string | undefined
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
   readonly revoked: string | null
@@ -145,7 +144,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
       say('no-standby', `${why}: no node can take over without data loss`)
   }
   const frozen = ports.frozen ?? view?.frozen ?? whyOutdated(ports)
-  if (frozen !== null) say('cluster-frozen', frozen, ports.isFrozenByOperator ? 'frozen-by-operator' : undefined)
+  if (frozen !== null) say('cluster-frozen', frozen)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))
   return reasons
@@ -159,7 +158,7 @@ function whyOutdated({ state: { election }, authorityConnected, majority, now }:
   const { view, own, ownSince } = election
   if (view === null || own === null || !authorityConnected || majority !== null || now - ownSince < VIEW_MS) return null
   if (compareTokens(view, own.token) >= 0) return null
-  return `the registry has forgotten epoch ${formatToken(own.token)}, so it needs baton restore raise-generation ${view.cluster}`
+  return `the registry has forgotten epoch ${formatToken(own.token)}, so it needs baton restore freeze ${view.cluster}`
 }
 
 const CODE_OF_WAIT: Readonly<Record<Wait['kind'], NodeAlertCode>> = {

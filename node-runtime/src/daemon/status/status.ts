@@ -75,7 +75,6 @@ export function openStatus(node: Node, features: Features): Status {
       links: transport,
       authorityConnected: config.authorityUrl === null ? null : control.connected,
       frozen: bridge.frozen,
-      isFrozenByOperator: bridge.isFrozenByOperator,
       whyAuthorityDown: control.whyDown,
       authorityRefuses: control.isRefused ? (refusal?.why ?? null) : null,
       revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedThere),

@@ -4,13 +4,20 @@ import type { Instant, NodeId } from '@baton/shared/base/ids'
 import { faultsTolerated } from '@baton/shared/base/quorum'
 import { requiredOthers, unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { awaited } from '@baton/shared/core/mastership/guard/returning'
+import { unheardPromises } from '@baton/shared/core/node/peers/later-copies'
 import { policyIn } from '@baton/shared/core/node/policies'
-import { awaitsFallback, lastClean, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
+import {
+  awaitsFallback,
+  hasWitnesses,
+  lastClean,
+  mayFallBack,
+  missingLogs,
+} from '@baton/shared/core/node/recovery/ending'
 import { couldFence } from '@baton/shared/core/node/recovery/fence'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { isVoter, votersNow } from '@baton/shared/core/node/voters'
+import { isVoter, otherVotersBut, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { Wait } from '@baton/shared/formats/wait'
 import { isValidatorOnly } from '../engines/validator-only.ts'
@@ -30,6 +37,7 @@ function recoveryOf(state: NodeState): Wait['recovery'] {
   const { config, recovery } = state
   if (policyIn(config, config.election.cluster)?.recovery !== 'automatic' || lastClean(state)?.needsAll)
     return 'operator'
+  if (unheardPromises(state).length > 0 || (lastClean(state)?.needsWitnesses && !hasWitnesses(state))) return 'operator'
   const isAutomatic = recovery === null ? config.signs !== true || couldFence(state) : mayFallBack(state)
   return isAutomatic ? 'automatic' : 'signer'
 }
@@ -48,7 +56,7 @@ export function lateNodes({ guard, config }: NodeState, now: Instant): readonly 
 }
 
 function ofRestart(state: NodeState, now: Instant): Found | null {
-  const { phase } = state.restart
+  const [{ phase }, { ownActs }] = [state.restart, state.peers]
   switch (phase.kind) {
     case 'asking':
     case 'attaching':
@@ -59,8 +67,11 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'checking':
       return { kind: 'answers', on: [], away: [], clusters: silentClusters(state, phase) }
     case 'executing':
+      if (unheardPromises(state).length > 0) return forNodes('logs', state, unheardPromises(state))
       return { kind: 'blocks', on: [], away: [], height: phase.height }
     case 'current':
+      if (ownActs !== null && now - ownActs.since >= patienceMs(state.config.election))
+        return { kind: 'answers', on: [], away: [], clusters: otherVotersBut(state, ownActs.answered) }
       return needsEveryNode(state) ? forNodes('every-node', state, lateNodes(state, now)) : null
   }
 }
@@ -96,7 +107,7 @@ function ofRecovery(
   const { election, config } = state
   const leftMs = Math.max(stillSince, election.awakeSince) + config.election.recoverAfterMs - now
   return {
-    ...forNodes('recovery', state, missingLogs(state)),
+    ...forNodes('recovery', state, [...new Set([...missingLogs(state), ...unheardPromises(state)])]),
     ...(horizon === null ? {} : { height: horizon + 1 }),
     ...(awaitsFallback(state, now) ? { fallbackMs: Math.max(0, Math.ceil(leftMs)) } : {}),
     ...(isVoter(state) && faultsTolerated(votersNow(state).length) === 0 ? { isNeeded: true } : {}),

@@ -17,8 +17,7 @@ export function freezeCopy(file: string): void {
   if (database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'cluster'").get() === undefined) return
   database.exec(`
     UPDATE cluster SET version = version + 1,
-      registered = json_set(registered, '$.frozen', 'backup: this registry is a copy, and may lack later grants',
-        '$.restoresItself', json('true'), '$.restore', json('null'))
+      registered = json_set(registered, '$.frozen', 'backup: this registry is a copy, and may lack later grants', '$.restore', json('null'))
     WHERE registered ->> '$.frozen' IS NULL`)
 }
 

@@ -1,9 +1,11 @@
 /** What the folder of a node has when its network begins. */
 
+import { join } from 'node:path'
 import type { ClusterId, Jws, NetworkId, NodeId, PublicKey, SiteId, UnixMs } from '@baton/shared/base/ids'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { FileToWrite } from '../../platform/files/write-files.ts'
 import { systemdUnit } from '../../platform/program/systemd-unit.ts'
+import { FIRST_START_FILE } from '../../setup/first-start.ts'
 import { type ConfigTextInput, configText, isApiClosed, TOKENS_FILE } from './config-text.ts'
 
 export const KEY_FILE = 'node.key.json'
@@ -42,7 +44,9 @@ export function firstCertificate(
 
 /** Those that can be made without the node's private key. */
 export function publicNodeFiles(genesisText: string, certificate: Jws, config: ConfigTextInput): FileToWrite[] {
+  const isFounder = config.peers.find(({ cluster }) => cluster === config.cluster)?.node === config.node
   return [
+    ...(isFounder ? [{ path: join('data', FIRST_START_FILE), content: '', folderMode: 0o700 }] : []),
     { path: 'genesis.json', content: genesisText },
     { path: CERTIFICATE_FILE, content: certificate },
     { path: 'baton.service', content: systemdUnit(config.network, config.node) },

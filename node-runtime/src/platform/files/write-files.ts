@@ -9,6 +9,8 @@ export interface FileToWrite {
   readonly content: string
   /** Mode 0600; everything else is 0644. */
   readonly secret?: boolean
+  /** Of its folder, if that is new. Default: 0755. */
+  readonly folderMode?: number
 }
 
 /** For a file that may be too large for a text. */
@@ -87,7 +89,8 @@ function firstMissing(path: string): string {
 }
 
 function write(path: string, file: NewFile): void {
-  makeFolder(dirname(path), 0o755)
+  makeFolder(dirname(dirname(path)), 0o755)
+  makeFolder(dirname(path), ('folderMode' in file && file.folderMode) || 0o755)
   if ('copyOf' in file) copyFileSync(file.copyOf, path, constants.COPYFILE_EXCL)
   else writeFileSync(path, file.content, { mode: file.secret === true ? 0o600 : 0o644, flag: 'wx' })
 }

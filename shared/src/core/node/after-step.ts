@@ -24,7 +24,7 @@ import type { NodeState } from './state.ts'
 export function afterStep(step: CurrentStep, before: NodeState): void {
   // First what this node is. A restarted process asks the nodes that it knows, and only a current one ends its re-sync.
   if (hasNewMembers(before, step.state)) keepNodes(step)
-  if (step.state.election.view !== before.election.view) keepView(step)
+  if (step.state.election.view !== before.election.view) keepView(step, before.election.view === null)
   excuseRemoved(step)
   pursueRestart(step)
   compareContinuations(step)

@@ -8,6 +8,7 @@ import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
 import { FITNESS } from '../fitness.ts'
 import { clusterPolicySchema } from '../genesis/cluster.ts'
+import { lastCleanSchema, OPERATION_FIELDS } from '../registry-schemas.ts'
 import { REACH_FIELDS } from './reach.ts'
 import { OPERATOR_ROLES, type StatementKind, type StatementPayloads } from './types.ts'
 
@@ -22,13 +23,16 @@ export const grant = z.object({
   node: id.nodeId,
   syncSet: id.nodeIds,
   recovering: z.boolean(),
+  lastClean: lastCleanSchema.optional(),
   coming: id.nodeId.nullable(),
   nonce: id.nonce,
   issuedAt: id.unixMs,
 })
 
-/** MJ1. */
-export const grantVote = grant.extend({ ballot: z.object({ counter: z.int().positive(), node: id.nodeId }) })
+/** MJ1: without the mark, so that nodes of two versions sign the same bytes. */
+export const grantVote = grant
+  .omit({ lastClean: true })
+  .extend({ ballot: z.object({ counter: z.int().positive(), node: id.nodeId }) })
 
 export const certificate = z.object({
   ...inCluster,
@@ -56,6 +60,17 @@ export const syncSet = z.object({
 })
 
 export const offer = z.object({ network: id.networkId, cluster: id.clusterId, generation: id.generation, id: id.nonce })
+
+export const record = z.object({
+  ...underToken,
+  version: id.version,
+  granted: id.token,
+  lastClean: lastCleanSchema.nullable(),
+  overruled: id.token.nullable(),
+  ...OPERATION_FIELDS,
+  seen: z.array(id.nonce).max(LIMITS.ordersInRecord),
+  nodes: z.array(z.object({ node: id.nodeId, key: id.publicKey })).max(LIMITS.nodesPerCluster),
+})
 
 const claimEvidence = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('refused') }),
@@ -105,6 +120,7 @@ export const session = z.object({
   noFailover: z.boolean(),
   instance: z.object({ id: id.nonce, place: id.place }).optional(),
   hasGrant: z.boolean().optional(),
+  firstNodes: id.nodeIds.optional(),
 })
 
 export const resultReport = z.object({
@@ -301,6 +317,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   reshape,
   syncSet,
   offer,
+  record,
   certificate,
   claim,
   resignation,
@@ -331,6 +348,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
 export function statementLimit(kind: StatementKind): number {
   if (kind === 'answer') return LIMITS.answerCharacters
   if (kind === 'address') return LIMITS.addressStatementCharacters
+  if (kind === 'record') return LIMITS.recordCharacters
   if (kind === 'findings') return LIMITS.findingsCharacters
   return kind === 'masterTable' ? LIMITS.masterTableCharacters : LIMITS.statementCharacters
 }

@@ -22,6 +22,8 @@ export interface SessionProof {
   readonly noFailover: boolean
   /** ID9. The schema takes a proof without this field and the next, so that an older program is told how to upgrade. */
   readonly instance?: ProcessInstance | undefined
-  /** RG13: the node will show a grant of its cluster, so it founds none. */
+  /** RG13: the node knows a grant of its cluster, so that is not new. */
   readonly hasGrant?: boolean | undefined
+  /** RG2: from a founder, the nodes that must have answered without a grant before it gets epoch 1. */
+  readonly firstNodes?: readonly NodeId[] | undefined
 }

@@ -22,7 +22,8 @@ import type {
 import type { Comparison } from '../fitness.ts'
 import type { NumberedPolicy } from '../genesis/cluster-policy.ts'
 import type { ClusterPolicy } from '../genesis/genesis.ts'
-import type { Offer } from '../registry-memory.ts'
+import type { Offer, RegistryRecord } from '../registry-memory.ts'
+import type { LastClean } from '../registry-view.ts'
 import type { Reach } from './reach.ts'
 import type { SessionProof } from './session-proof.ts'
 
@@ -33,6 +34,7 @@ export const STATEMENT_TYPES = {
   reshape: 'baton-reshape+jws',
   syncSet: 'baton-sync-set+jws',
   offer: 'baton-offer+jws',
+  record: 'baton-record+jws',
   certificate: 'baton-certificate+jws',
   claim: 'baton-claim+jws',
   resignation: 'baton-resignation+jws',
@@ -74,6 +76,8 @@ export interface Grant {
   readonly syncSet: readonly NodeId[]
   /** The new master lacks the logged votes of earlier masters (RG6, RC1). */
   readonly recovering: boolean
+  /** RC3: the mark of that recovery. Arbiter nodes sign none, because their registry is never restored. */
+  readonly lastClean?: LastClean | undefined
   /** The next standby, only announced here (EL7). */
   readonly coming: NodeId | null
   /** Repeats the nonce of the claim: only the process that sent the claim becomes master (EL5). */
@@ -435,6 +439,7 @@ export interface StatementPayloads {
   readonly reshape: Reshape
   readonly syncSet: RecordedSyncSet
   readonly offer: Offer
+  readonly record: RegistryRecord
   readonly certificate: NodeCertificate
   readonly claim: Claim
   readonly resignation: Resignation

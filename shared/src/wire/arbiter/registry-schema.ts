@@ -7,8 +7,9 @@ import * as id from '../../base/id-schemas.ts'
 import { LIMITS } from '../../base/limits.ts'
 import type { Created } from '../../core/mastership/registry/types.ts'
 import { clusterPolicySchema } from '../../formats/genesis/cluster.ts'
+import { lastCleanSchema, OPERATION_FIELDS } from '../../formats/registry-schemas.ts'
 import { grant } from '../../formats/statements/schemas.ts'
-import { nodeViewSchema, orderViewSchema, quarantineViewSchema, switchoverViewSchema } from '../control-schemas.ts'
+import { nodeViewSchema } from '../control-schemas.ts'
 import { errorLists, severitySchema } from '../node-errors-schemas.ts'
 
 const nodes = LIMITS.nodesPerCluster
@@ -31,7 +32,7 @@ const registered = {
   version: id.version,
   members: z.array(registeredNodeSchema).max(nodes),
   bars: id.nodeIds,
-  quarantine: z.array(quarantineViewSchema).max(nodes),
+  quarantine: OPERATION_FIELDS.quarantine,
   acknowledged: z.array(z.tuple([id.nodeId, acknowledgedSchema])).max(nodes),
   // This registry has no backup, so it is never frozen or restored (RG8).
   frozen: z.null(),
@@ -50,20 +51,9 @@ const registrySchema = z.discriminatedUnion('status', [
     syncSet: id.nodeIds,
     syncSetVersion: id.version,
     coming: id.nodeId.nullable(),
-    recovery: z
-      .object({
-        lastClean: z.object({
-          token: id.token,
-          syncSet: id.nodeIds,
-          short: id.nodeIds.optional(),
-          needsAll: z.boolean().optional(),
-        }),
-      })
-      .nullable(),
-    orders: z.array(orderViewSchema).max(LIMITS.activeOrders),
+    recovery: z.object({ lastClean: lastCleanSchema }).nullable(),
+    ...OPERATION_FIELDS,
     ordersSeen: z.array(id.nonce).max(LIMITS.ordersRemembered),
-    pause: z.object({ ...operatorWord, until: id.unixMs }).nullable(),
-    switchover: switchoverViewSchema.nullable(),
     switches: z.object({
       last: z.object({ at: id.unixMs, from: id.nodeId.nullable() }).nullable(),
       living: z.array(id.unixMs).max(4_000),
@@ -74,7 +64,7 @@ const registrySchema = z.discriminatedUnion('status', [
         trial: z.object({ node: id.nodeId, epoch: id.epoch, severity: severitySchema, until: id.unixMs }).nullable(),
       })
       .optional(),
-    fenced: z.object({ ...operatorWord, at: id.unixMs.optional() }).nullable(),
+    fenced: z.object({ ...operatorWord, at: id.unixMs.optional(), nodes: id.nodeIds.optional() }).nullable(),
     dataLoss: z.object({ ...operatorWord, at: id.unixMs.optional(), node: id.nodeId }).nullable(),
     overruled: id.token.optional(),
     lastGrant: grant.omit({ network: true, cluster: true }).extend({ certificate: id.jws }),

@@ -57,7 +57,7 @@ function effectOf(field: PolicyField, policy: ClusterPolicy): string | null {
         : `the master adds or removes standbys one by one, and each vote waits for the disks of ${policy.syncReplicas}`
     case 'recovery':
       return policy.recovery === 'operator'
-        ? 'the cluster recovers only after `baton recovery confirm-fenced`, also after a restart of its whole sync set'
+        ? 'the cluster recovers only after `baton fence`, also after a restart of its whole sync set'
         : 'the cluster recovers by itself when its whole sync set is lost'
     default:
       return null

@@ -15,7 +15,7 @@ import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { Claim, MasterTable, Reshape } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 import { boundTo } from '@baton/shared/trust/binding'
-import { verifyOffer } from '@baton/shared/trust/offer'
+import { verifyOffer } from '@baton/shared/trust/registry-memory'
 import { peekStatement, signStatement, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
 import { type FromAuthority, noticeFrames } from '@baton/shared/wire/control'
 import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/wire/control-link'
@@ -85,8 +85,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   readonly #views: RegistryViews
   #refusal: { readonly code: string; readonly why: string } | null = null
   #frozen: string | null = null
-  /** Of the last view that the control plane has sent. */
-  isFrozenByOperator = false
 
   constructor(ports: AuthorityBridgePorts) {
     this.#ports = ports
@@ -138,7 +136,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#link?.send({ t: 'shown', ...shown })
     const isLost = welcome.state === null && shown.credential !== null
     this.#frozen = isLost ? 'the control plane has lost the registry of this cluster' : (welcome.state?.frozen ?? null)
-    this.isFrozenByOperator = welcome.state?.isFrozenByOperator === true
     this.#next(async () => {
       this.#ports.enqueue({ kind: 'authority', up: true })
       await this.#learnTable(welcome.masters)
@@ -183,7 +180,6 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   onState = (state: RegistryView): void => {
     if (this.#ports.arbiterNode !== null) return
     this.#frozen = state.frozen
-    this.isFrozenByOperator = state.isFrozenByOperator === true
     this.#next(() => this.#views.learn(state))
   }
 

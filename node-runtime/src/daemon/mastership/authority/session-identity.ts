@@ -1,8 +1,11 @@
 /** What this node states about itself in its sessions with the authority (ID5). */
 
 import type { Jws } from '@baton/shared/base/ids'
-import type { SessionProof } from '@baton/shared/formats/statements/session-proof'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { shownBy } from '@baton/shared/core/node/restart/registry-memory'
+import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeConfig } from '../../../setup/config/types.ts'
+import { takeFirstStart } from '../../../setup/first-start.ts'
 import type { NodeIdentity } from '../../../setup/identity/load-identity.ts'
 import type { SessionIdentity } from '../control-link/session.ts'
 
@@ -14,17 +17,36 @@ export function sessionIdentity(
   config: NodeConfig,
   identity: NodeIdentity,
   certificate: () => Jws,
-  current: () => Pick<SessionProof, 'instance' | 'hasGrant'>,
+  current: () => { readonly instance: ProcessInstance; readonly shown: ReturnType<typeof shownBy> },
 ): SessionIdentity {
   const { genesis, cluster, node, advertise, priority, noFailover } = config
   const addresses = { peerAddress: advertise.peer, apiAddress: advertise.api }
+  const isFirstStart = takeFirstStart(config.dataFolder, certificate(), Date.now())
+  const firstNodes = isFirstStart
+    ? []
+    : config.peers.flatMap((peer) => (peer.cluster === cluster ? peer.node : [])).slice(0, LIMITS.nodesPerCluster)
   return {
     get certificate() {
       return certificate()
     },
     privateKey: identity.keys.privateKey,
     get proof() {
-      return { network: genesis.network, cluster, node, ...addresses, priority, noFailover, ...current() }
+      const { instance, shown } = current()
+      const hasGrant = shown.credential !== null || shown.memory.hearsay !== undefined
+      return {
+        network: genesis.network,
+        cluster,
+        node,
+        ...addresses,
+        priority,
+        noFailover,
+        instance,
+        hasGrant,
+        firstNodes,
+      }
+    },
+    get record() {
+      return current().shown.memory.view?.record
     },
   }
 }

@@ -28,6 +28,8 @@ export type SessionFrame = Exclude<FromAuthority, { readonly t: 'challenge' | 'w
 export interface SessionIdentity {
   readonly certificate: Jws
   readonly proof: Omit<SessionProof, 'challenge' | 'protocol'>
+  /** ID3: the last record that this node has kept. */
+  readonly record?: Jws | undefined
   readonly privateKey: Parameters<typeof signStatement>[2]
   /** Default: the versions that this program supports. */
   readonly protocol?: ProtocolRange
@@ -191,9 +193,9 @@ export class Session {
     this.#challenge = challenge
     this.#protocol = agreed
     await this.#handler.onChallenge(challenge)
-    const { certificate, proof, privateKey } = this.#identity
+    const { certificate, proof, record, privateKey } = this.#identity
     const signed = await signStatement('session', { ...proof, challenge, protocol: ours }, privateKey)
-    this.send({ t: 'hello', certificate, proof: signed })
+    this.send({ t: 'hello', certificate, proof: signed, record })
   }
 
   /** The authority has answered the upgrade with an HTTP error. The body has the reason. */

@@ -133,13 +133,13 @@ function mergeDialers(seen: readonly Overview[]): Pick<Overview, 'dialers'> {
 /** RG8: a frozen registry may be an old copy. Its nodes then know who leads, and operations still name the version of the registry. */
 function bestOf(all: readonly ClusterFacts[]): ClusterFacts {
   const [best, ...others] = all.toSorted(byKnowledge) as [ClusterFacts, ...ClusterFacts[]]
-  const { source, frozen, isFrozenByOperator, version, master } = best
+  const { source, frozen, version, master } = best
   // A freeze raises the version of the old copy too.
   const isLater = (one: ClusterFacts) =>
     (one.master?.epoch ?? 0) > (master?.epoch ?? Infinity) || (one.version ?? 0) >= (version ?? Infinity)
   const later = others.find((one) => one.source === 'member' && isLater(one))
   if (source !== 'control-plane' || frozen === null || later === undefined) return best
-  return { ...later, frozen, ...(isFrozenByOperator && { isFrozenByOperator }), version }
+  return { ...later, frozen, version }
 }
 
 /** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */

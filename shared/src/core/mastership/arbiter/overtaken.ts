@@ -1,16 +1,16 @@
 /**
  * Continues when the arbiter nodes have lost a grant, because a majority of their disks were put back to an earlier state (MJ1). A grant has the
- * signatures of a majority, so any node of any cluster can prove it. The proven grant becomes the new state. The cluster then recovers, as after an
- * incomplete restore (RG8), because there may have been later grants that are not known.
+ * signatures of a majority, so any node of any cluster can prove it. The proven grant becomes the new state. The cluster then recovers, as after a
+ * restore without its sync set (RG13), because there may have been later grants that are not known.
  */
 
 import { compareTokens, type Generation, type Instant, type Version } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { stepOf } from '../../../base/step.ts'
-import { registryStep } from '../registry/machine.ts'
-import type { RegistryContext, RegistryStep } from '../registry/messages.ts'
-import { acceptIncomplete } from '../registry/operators/restore-adopt.ts'
-import { changed, eventOf } from '../registry/outcome.ts'
+import { bestOf } from '../registry/eligibility/restore-best.ts'
+import type { RegistryStep } from '../registry/messages.ts'
+import { adopt } from '../registry/operators/restore-adopt.ts'
+import { changed, eventOf, followedBy } from '../registry/outcome.ts'
 import { type Created, startAuthority } from '../registry/types.ts'
 import { grantOf } from '../registry/view.ts'
 import type { ProvenGrant, RegisterValue } from './types.ts'
@@ -38,8 +38,8 @@ export function isBehind(registry: Created, proven: ProvenGrant | null): proven 
 export function goOnFrom(registry: Created, { grant, credential }: ProvenGrant, now: Instant): RegistryStep | null {
   if (!registry.nodes.has(grant.node)) return null
   const { generation, epoch } = grant
-  const adopted = acceptIncomplete({ ...registry, generation, restore: { shown: new Map(), elsewhere: grant } })
-  if (adopted.status !== 'founded') return null
+  const restore = { shown: new Map(), elsewhere: grant, fenced: [] }
+  const adopted = adopt({ ...registry, generation }, restore, bestOf(registry, restore)!)
   const { certificate } = credential
   const version = (adopted.version + LIMITS.forgottenVersions) as Version
   const next: Created = { ...adopted, epoch, version, lastGrant: { ...adopted.lastGrant, certificate } }
@@ -53,19 +53,14 @@ export function goOnFrom(registry: Created, { grant, credential }: ProvenGrant, 
  * Founds the cluster again when all disks are empty, but a proven grant shows that it had a master. The founder starts in the next generation, above
  * everything that was granted, and recovers (RG8).
  */
-export function beginAnew(created: RegistryStep, { grant }: ProvenGrant, context: RegistryContext): RegistryStep {
-  const from = { channel: 'the members', request: 0 }
-  const said = {
-    by: 'the arbiter nodes',
-    why: 'a grant is proven, but no arbiter node has a registry: their disks were lost',
+export function beginAnew(created: RegistryStep, { grant }: ProvenGrant): RegistryStep {
+  const before = created.state.registry as Created
+  const registry = {
+    ...before,
+    generation: (grant.generation + 1) as Generation,
+    version: (before.version + 1) as Version,
   }
-  const generation = (grant.generation + 1) as Generation
-  const acts = [
-    { act: 'raise-generation', generation, bars: [], orders: [] },
-    { act: 'accept-incomplete-restore' },
-  ] as const
-  return acts.reduce((before: RegistryStep, action) => {
-    const taken = registryStep(before.state, { kind: 'operator', from, ...said, action }, context)
-    return { ...taken, send: [], write: [...before.write, ...taken.write], events: [...before.events, ...taken.events] }
-  }, created)
+  const why = 'a grant is proven, but no arbiter node has a registry: their disks were lost'
+  const events = [eventOf('restore-accepted', registry, { who: 'the arbiter nodes', why })]
+  return followedBy(created, stepOf({ ...created.state, registry }, { write: [changed(registry).write], events }))
 }

@@ -188,7 +188,7 @@ function foundingStep(step: CurrentStep, ask: Ask): RegistryStep | null {
   const absent = startAuthority({ status: 'absent' }, context.now)
   const { proven } = step.state
   const first = registryStep(absent, { kind: 'create', network, cluster, founder, policy }, context)
-  const created = proven === null ? first : beginAnew(first, proven, context)
+  const created = proven === null ? first : beginAnew(first, proven)
   const founded = registryStep(created.state, ask, context)
   return { ...founded, events: [...created.events, ...founded.events] }
 }

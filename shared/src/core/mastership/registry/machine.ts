@@ -6,9 +6,9 @@
 import { stepOf } from '../../../base/step.ts'
 import { hearAndAsk } from './eligibility/asking.ts'
 import { verified } from './eligibility/bars.ts'
-import { frozenRefusal, whyFrozen } from './eligibility/freeze.ts'
+import { frozenRefusal } from './eligibility/freeze.ts'
 import { endExpiredPause } from './eligibility/pause.ts'
-import { found } from './grants/granted.ts'
+import { foundIfDue, registerBeforeFounding } from './grants/founding.ts'
 import { claim } from './grants/granting.ts'
 import { tendSwitchover } from './grants/switchover.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from './messages.ts'
@@ -75,7 +75,7 @@ export const TRANSITIONS: {
     policy: changePolicy,
     sessionOpened: openSession,
     sessionClosed: closeSession,
-    report: hearReport,
+    report: (state, input, context) => foundIfDue(hearReport(state, input, context), context),
     claim: unlessStill(refuseRequest),
     reshape: refuseRequest,
     confirm: refuseRequest,
@@ -148,7 +148,7 @@ function notCreated(state: RegistryState): RegistryStep {
 }
 
 function notFounded(state: RegistryState): RegistryStep {
-  return stepOf(state, { rejected: { code: 'NOT_ELECTABLE', why: 'the founder has not registered yet' } })
+  return stepOf(state, { rejected: { code: 'NOT_ELECTABLE', why: 'the cluster has no master yet' } })
 }
 
 function tick(state: InStatus<'founded'>, _input: RegistryInput, context: RegistryContext): RegistryStep {
@@ -166,22 +166,4 @@ function tick(state: InStatus<'founded'>, _input: RegistryInput, context: Regist
 
 function flushDue(state: RegistryState, _input: RegistryInput, context: RegistryContext): RegistryStep {
   return flushReports(state, context.now, null)
-}
-
-/** RG2: the first session of the founder grants it epoch 1. Other nodes are only registered. */
-function registerBeforeFounding(
-  state: InStatus<'unfounded'>,
-  input: Input<'memberSeen'>,
-  context: RegistryContext,
-): RegistryStep {
-  const added = registerNode(state, input.member)
-  if (input.member.node !== state.registry.founder || added.rejected !== undefined) return added
-  // RG8: the cluster may have had masters that a restored registry does not know.
-  if (whyFrozen(state.registry) !== null || (input.hasGrant && state.registry.generation === 0)) return added
-  const founded = found(added.state, input.member, input.nonce, context)
-  return {
-    ...founded,
-    write: [...added.write, ...founded.write],
-    events: [...added.events, ...founded.events],
-  }
 }

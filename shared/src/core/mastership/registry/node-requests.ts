@@ -19,7 +19,8 @@ import type { ForeignSilence } from './types.ts'
 
 /** From a node to the authority. */
 export type ToAuthority =
-  | { readonly t: 'hello'; readonly certificate: Jws; readonly proof: Jws }
+  /** ID3: the `record` that lists this node admits it, also to a registry that has forgotten its join. */
+  | { readonly t: 'hello'; readonly certificate: Jws; readonly proof: Jws; readonly record?: Jws | undefined }
   | ({ readonly t: 'report' } & Report)
   | { readonly t: 'claim'; readonly request: number; readonly claim: Jws }
   | { readonly t: 'reshape'; readonly request: number; readonly reshape: Jws }

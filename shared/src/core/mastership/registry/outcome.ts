@@ -24,7 +24,7 @@ function summarize(registry: Registry): RegistrySummary {
 export function eventOf(
   event: RegistryEventKind,
   registry: Registry,
-  about: { who: string; why: string; evidence?: RegistryEvidence; code?: RegistryEvent['code'] },
+  about: { who: string; why: string; evidence?: RegistryEvidence | null; code?: RegistryEvent['code'] },
 ): RegistryEvent {
   const { who, why, evidence = null, code = null } = about
   return { event, who, why, code, evidence, after: summarize(registry) }

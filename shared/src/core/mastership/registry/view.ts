@@ -1,12 +1,14 @@
 /** The registry as the authority sends it to nodes and operators, and the statements that the authority signs. */
 
 import type { Credential } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { RegistryRecord } from '../../../formats/registry-memory.ts'
 import type { ListedNode, RegistryView } from '../../../formats/registry-view.ts'
 import type { Grant, RecordedSyncSet } from '../../../formats/statements/types.ts'
 import { whyFrozen } from './eligibility/freeze.ts'
 import { holdsOf } from './planner/limits.ts'
 import { memoryOf } from './planner/memory.ts'
-import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
+import { type FoundedRegistry, grantedToken, type RegisteredNode, type StoredGrant } from './types.ts'
 
 /** `credential` is the signed form of `registry.lastGrant`. */
 export function viewOf(registry: FoundedRegistry, credential: Credential): RegistryView {
@@ -38,7 +40,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     errors,
     failures,
     frozen: whyFrozen(registry),
-    ...(registry.frozen !== null && registry.restoresItself !== true && { isFrozenByOperator: true }),
+    ...(registry.promised && { promised: registry.promised }),
     reshape: registry.reshape,
     ...(policyChange === undefined ? {} : { policy: policyChange.sequence }),
     credential,
@@ -56,6 +58,21 @@ export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | nu
   if (whyFrozen(registry) !== null) return null
   const { network, cluster, generation, epoch, version, syncSet, reshape } = registry
   return { network, cluster, generation, epoch, version, syncSet, reshape }
+}
+
+/** RG13: the authority signs this unless the registry is frozen or being restored. */
+export function recordOf(registry: FoundedRegistry): RegistryRecord {
+  const { network, cluster, generation, epoch, version, bars, quarantine, orders, pause, switchover } = registry
+  return {
+    ...{ network, cluster, generation, epoch, version, bars, quarantine, orders, pause, switchover },
+    granted: grantedToken(registry),
+    lastClean: registry.recovery?.lastClean ?? null,
+    overruled: registry.overruled ?? null,
+    seen: registry.ordersSeen.slice(-LIMITS.ordersInRecord),
+    nodes: [...registry.nodes.values()]
+      .map(({ node, key }) => ({ node, key }))
+      .sort((a, b) => (a.node < b.node ? -1 : 1)),
+  }
 }
 
 function nodeView(registered: RegisteredNode): ListedNode {

@@ -31,6 +31,7 @@ import { noteHeight } from '../peers/peer-heights.ts'
 import { learnedAt, screenProposal, screenVote } from '../peers/screen.ts'
 import { showSuperseded } from '../peers/superseded.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
+import { adoptOwnActs } from '../recovery/own-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { underLoadMs } from '../under-load.ts'
@@ -63,8 +64,8 @@ export function startHeight(step: CurrentStep): void {
   if (isBeyondRules(state.chain) || nextApplication(state.chain, step.context) === null || hasLeft(state)) return
   if (!isLeading(state) || state.log.decided.size > 0 || state.log.unverified.size > 0 || isReplaced(state)) return
   if (state.consensus.kind !== 'idle' && state.consensus.height === height) return
-  if (withholdsFirstBlock(state, step.context.now)) return
-  const entries = bindingActs(state)
+  if (withholdsFirstBlock(state, step.context.now) || !adoptOwnActs(step, height)) return
+  const entries = bindingActs(step.state)
     .filter((act) => act.content.height === height)
     .map((act) => act.content)
   setHeights(step, { heightSince: step.context.now, roundSince: null })

@@ -10,7 +10,6 @@ import type { LastClean } from '../../../formats/registry-view.ts'
 import { decodeBlock } from '../../chain/codec/block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { positionAt } from '../../mastership/guard/log.ts'
-import { markFromBasis } from '../../mastership/registry/eligibility/recovery.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
@@ -52,15 +51,11 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
   receiveChunk(step, from, message, clean)
 }
 
-/** If the log of this master counts, it is the first one read. That does not wait for the next view: under a further grant, this log would not count. */
+/** If the log of this master counts, it is the first one read. */
 export function readOwnLog(step: CurrentStep): void {
-  const { recovery, config, restart, election, guard } = step.state
+  const { recovery, config } = step.state
   if (recovery === null) return
-  const { grant } = election
-  const isGranted = grant !== null && sameToken(grant.mastership, guard.token)
-  const clean =
-    lastClean(step.state) ??
-    (isGranted ? markFromBasis(restart.view, { ...guard.token, version: grant.version }) : null)
+  const clean = lastClean(step.state)
   if (clean === null || logsRead(step.state, clean).length > 0) return
   const { node } = config.election
   if (marked(clean).includes(node) && isWhole(recovery.origin, clean)) takeOver(step, node, bindingContents(step.state))

@@ -1,7 +1,7 @@
 /** The masters of all clusters, as far as this node knows them (NW1, NW2). */
 
 import type { Credential } from '../../../base/ids.ts'
-import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../base/ids.ts'
+import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '../../../base/ids.ts'
 import type { Grant, Mastership } from '../../../formats/statements/types.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { learnTables } from '../heights/height.ts'
@@ -45,11 +45,12 @@ export function learnGrants(step: CurrentStep, grants: readonly VerifiedGrant[],
       })
     } else if (from === mastership.node) acknowledgeEpoch(step, mastership.cluster)
     if (mastership.cluster === step.state.config.election.cluster) {
-      const { nonce, syncSet, version, coming } = grant
+      const { nonce, syncSet, version, coming, lastClean } = grant
       comeNew(step, grant)
       const doubt = doubtOf(step.state, mastership)
       if (doubt === null) dropOutdatedReshape(step, mastership)
-      runElection(step, { kind: 'grantSeen', mastership, nonce, syncSet, version, coming, doubt })
+      runElection(step, { kind: 'grantSeen', mastership, nonce, syncSet, version, coming, lastClean, doubt })
+      stopIfFoundedBefore(step, grant)
     }
   }
   learnTables(
@@ -79,6 +80,18 @@ function comeNew(step: CurrentStep, { node, nonce }: Grant): void {
   const { own, challenges } = step.state.election
   if (own !== null || (node === step.state.config.election.node && challenges.includes(nonce))) return
   markResync(step, 'it has no log of its cluster yet')
+}
+
+/**
+ * RG2: an empty registry has founded the cluster again, because all its first nodes were empty too. Another member shows the earlier grant of that
+ * token with its first words, and so before it gets any vote. This log lacks the votes under it, like that of any emptied master.
+ */
+function stopIfFoundedBefore(step: CurrentStep, shown: Grant): void {
+  const { grant, role } = step.state.election
+  if (role.kind !== 'master' || grant === null || !sameToken(grant.mastership, shown) || grant.nonce === shown.nonce)
+    return
+  markResync(step, 'its cluster was founded before, and this disk has nothing of that')
+  runElection(step, { kind: 'logLost' })
 }
 
 function tokenOf(mastership: Mastership): Token {

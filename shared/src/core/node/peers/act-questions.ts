@@ -15,14 +15,14 @@ import type { ActAnswers, ActQuestions } from './types.ts'
 /** A master that has not answered after this long is asked again. */
 const ASK_AGAIN_MS = 500
 
-/** Asks the masters that have not answered yet. */
-export function askForActs<Known extends ActQuestions>(step: CurrentStep, known: Known): Known {
+/** Asks the masters of all clusters but `done`. */
+export function askForActs(step: CurrentStep, known: ActAnswers, done = known.answered): ActAnswers {
   const { config } = step.state
   const { masterships, links } = step.state.peers
   const { now } = step.context
   const asked = new Map(known.asked)
   for (const [cluster, { node }] of masterships) {
-    if (cluster === config.election.cluster || known.answered.has(cluster) || !links.has(node)) continue
+    if (cluster === config.election.cluster || done.has(cluster) || !links.has(node)) continue
     if (now - (asked.get(node) ?? Number.NEGATIVE_INFINITY) >= ASK_AGAIN_MS) {
       asked.set(node, now)
       sendTo(step, node, { t: 'wantActs', height: tipHeight(step.state) })
@@ -32,14 +32,15 @@ export function askForActs<Known extends ActQuestions>(step: CurrentStep, known:
 }
 
 export function noWitnesses(now: Instant): ActAnswers {
-  return { since: now, asked: new Map(), answered: new Set(), seen: [] }
+  return { since: now, asked: new Map(), answered: new Set(), sure: new Set(), seen: [] }
 }
 
-/** Takes in the first answer of each cluster's master. The driver has verified the signatures of the acts. */
+/** Takes in the first answer of each cluster's master, and its first one as a witness. The driver has verified the signatures of the acts. */
 export function hearActs(state: NodeState, known: ActAnswers, input: Extract<NodeInput, { kind: 'acts' }>): ActAnswers {
   const cluster = clusterLedBy(state, input.from)
-  if (cluster === null || known.answered.has(cluster)) return known
-  return { ...known, answered: new Set(known.answered).add(cluster), seen: [...known.seen, ...input.acts] }
+  if (cluster === null || (input.isUnsure ? known.answered : known.sure).has(cluster)) return known
+  const sure = input.isUnsure ? known.sure : new Set(known.sure).add(cluster)
+  return { ...known, answered: new Set(known.answered).add(cluster), sure, seen: [...known.seen, ...input.acts] }
 }
 
 /**

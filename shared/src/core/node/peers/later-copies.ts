@@ -72,6 +72,17 @@ export function awaitsCopy(state: NodeState, now: Instant): boolean {
   return (inFolders !== null && isLater(state, inFolders)) || laterHolders(state, now).length > 0
 }
 
+/**
+ * RG13: the nodes that have promised a restored registry, and have not told this one how far their copies reach. A promise travels through the control
+ * plane, and may be faster than the link. A node tells that before its first heartbeat. Once a block names the generation, no copy is later.
+ */
+export function unheardPromises(state: NodeState): readonly NodeId[] {
+  const { view, peers, revoked, config } = state.election
+  if (view?.promised === undefined || namedToken(state).generation >= view.generation) return []
+  const isHeard = (node: NodeId) => peers.get(node)?.linkUp === true && peers.get(node)?.heartbeat != null
+  return view.promised.filter((node) => node !== config.node && !revoked.has(node) && !isHeard(node))
+}
+
 /** A founder with an empty disk and an empty registry looks like the first one. Only an operator lets it begin the chain again. */
 export function withholdsFirstBlock(state: NodeState, now: Instant): boolean {
   return (state.peers.inFolders !== null || state.peers.copies.size > 0) && beginsAnew(state) && awaitsCopy(state, now)
@@ -90,7 +101,7 @@ function isLater(state: NodeState, { height, named }: CopyEnd): boolean {
 }
 
 /** The token of this cluster that the last block names. */
-function namedToken({ chain, config }: NodeState): Token {
+export function namedToken({ chain, config }: NodeState): Token {
   const { generation, epoch } = entryOf(chain.tokens, config.election.cluster) ?? NO_TOKEN
   return { generation, epoch }
 }

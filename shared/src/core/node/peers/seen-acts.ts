@@ -10,6 +10,7 @@ import { allProposals } from '../../chain/consensus/proposal-book.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import type { CommitCertificate } from '../../chain/types.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
+import { isWitness } from '../recovery/ending.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { mastershipOfToken } from './screen.ts'
 
@@ -37,6 +38,7 @@ export function tellActs(step: CurrentStep, from: NodeId, height: number): void 
     height: tipHeight(step.state),
     credentials: [...credentials].slice(0, LIMITS.actsShown),
     ...seen,
+    ...(!isWitness(step.state) && { isUnsure: true }),
   })
 }
 

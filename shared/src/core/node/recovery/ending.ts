@@ -1,16 +1,16 @@
 /** RC3: what ends a recovery. The proof is held, so it is valid for a successor as well. */
 
-import { type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
+import { type ClusterId, compareTokens, type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
 import type { RecoveredBy } from '../../mastership/registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
 import { hasAnswers } from '../peers/act-questions.ts'
-import { awaitsCopy } from '../peers/later-copies.ts'
+import { awaitsCopy, namedToken, unheardPromises } from '../peers/later-copies.ts'
 import { reachesQuorum } from '../peers/masters.ts'
 import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
-import { type NodeState, tipHeight } from '../state.ts'
-import { membersNow } from '../voters.ts'
+import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { isQuorumWith, membersNow, otherVotersBut } from '../voters.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
 import { neverSignsAlone } from './fence.ts'
 import type { Recovery } from './types.ts'
@@ -39,10 +39,10 @@ function isFenced({ namedAt, heldHeight }: Recovery): boolean {
   return namedAt !== null && heldHeight >= namedAt
 }
 
-/** The last clean sync set, whose logs count, if the registry shows it at this master's token. */
-export function lastClean({ election, guard }: NodeState): LastClean | null {
-  const { view } = election
-  return view !== null && sameToken(view, guard.token) ? view.lastClean : null
+/** The mark: the logs that count. The grant has it too, so that a master reads its own log before any further grant. */
+export function lastClean({ election: { view, grant }, guard }: NodeState): LastClean | null {
+  if (view !== null && sameToken(view, guard.token)) return view.lastClean
+  return grant !== null && sameToken(grant.mastership, guard.token) ? (grant.lastClean ?? null) : null
 }
 
 /** The nodes of the last clean sync set whose logs are not read. Any of them may have the only disk that is not old. */
@@ -75,7 +75,7 @@ export function heldLog(state: NodeState): TransferMark | null {
 function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
   const witnesses = state.recovery?.witnesses ?? null
   if (witnesses === null || !hasAnswers(state, now, witnesses)) return null
-  if (awaitsCopy(state, now)) return null
+  if (awaitsCopy(state, now) || unheardPromises(state).length > 0) return null
   const acts = bindingActs(state)
   const lacksNone = witnesses.seen.every((act) => act.height <= tipHeight(state) || isLogged(acts, act))
   return lacksNone ? heldLog(state) : null
@@ -84,7 +84,8 @@ function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
 /** Whether the cluster may end a recovery with some logs missing. A signer that cannot fence (SG9) leaves that to its operator, unless no other member has its votes. */
 export function mayFallBack(state: NodeState): boolean {
   const { config } = state
-  if (lastClean(state)?.needsAll) return false
+  const mark = lastClean(state)
+  if (mark?.needsAll || (mark?.needsWitnesses && !hasWitnesses(state))) return false
   if (config.signs === true && !neverSignsAlone(state) && membersNow(state).length > 1) return false
   return policyIn(config, config.election.cluster)?.recovery === 'automatic'
 }
@@ -92,5 +93,27 @@ export function mayFallBack(state: NodeState): boolean {
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */
 export function awaitsFallback(state: NodeState, now: Instant): boolean {
   if (!mayFallBack(state) || !reachesQuorum(state) || decidedElsewhere(state) > tipHeight(state)) return false
-  return witnessedLog(state, now) !== null
+  const { sure = new Set<ClusterId>() } = state.recovery?.witnesses ?? {}
+  return witnessedLog(state, now) !== null && (!lastClean(state)?.needsWitnesses || isQuorumWith(state, sure))
+}
+
+/** Whether other members get the votes of this cluster. Those that a signer gives to its engine do not reach them. */
+export function hasWitnesses(state: NodeState): boolean {
+  return state.config.signs !== true && otherVotersBut(state, new Set()).length > 0
+}
+
+/**
+ * RC3: whether this node knows all that its cluster has seen of the others. Who has forgotten is no witness: two members that have lost the same blocks
+ * would otherwise confirm each other. An operator's order replaces what this cluster has promised, not what it has seen.
+ */
+export function isWitness(state: NodeState): boolean {
+  if (!isLeading(state) || isOverruled(state)) return false
+  const mark = lastClean(state)
+  return state.recovery === null || (heldLog(state) !== null && !mark?.needsAll && !mark?.needsWitnesses)
+}
+
+/** RC4: an operator has ended a recovery of this cluster, and no block since names its master. */
+export function isOverruled(state: NodeState): boolean {
+  const { overruled } = state.election.view ?? state.restart.view ?? {}
+  return overruled != null && compareTokens(overruled, namedToken(state)) > 0
 }

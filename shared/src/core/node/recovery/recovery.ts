@@ -22,8 +22,8 @@ import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-ques
 import { clusterLedBy, foreignMasters } from '../peers/masters.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { hasLeft, isQuorumOf, otherVotersBut, votersOf } from '../voters.ts'
-import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
+import { hasLeft, isQuorumOf, isQuorumWith, otherVotersBut, votersOf } from '../voters.ts'
+import { awaitsFallback, heldLog, lastClean, recoveredBy } from './ending.ts'
 import type { Recovery } from './types.ts'
 
 /** The end of the recovery is reported again after this long, until the registry shows it. */
@@ -124,7 +124,9 @@ function askForWitnesses(step: CurrentStep): void {
   const { now } = step.context
   if (recovery === null || heldLog(step.state) === null) return
   const known = recovery.witnesses ?? noWitnesses(now)
-  const witnesses = hasAnswers(step.state, now, known) ? known : askForActs(step, known)
+  const needsSure = lastClean(step.state)?.needsWitnesses === true
+  const isDone = hasAnswers(step.state, now, known) && (!needsSure || isQuorumWith(step.state, known.sure))
+  const witnesses = isDone ? known : askForActs(step, known, needsSure ? known.sure : known.answered)
   setRecovery(step, { ...recovery, witnesses })
 }
 

@@ -8,7 +8,7 @@ import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
-import { awaitsCopy } from '../peers/later-copies.ts'
+import { awaitsCopy, unheardPromises } from '../peers/later-copies.ts'
 import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
@@ -68,7 +68,8 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   startCatchUp(step, phase.height)
   // The last block must be on disk before it can be written into the log.
   const isStored = tip === 0 || step.context.chain.block(tip) !== null
-  const isDone = (tip >= phase.height && !awaitsCopy(step.state, step.context.now)) || hasLeft(step.state)
+  const lacksNone = !awaitsCopy(step.state, step.context.now) && unheardPromises(step.state).length === 0
+  const isDone = (tip >= phase.height && lacksNone) || hasLeft(step.state)
   if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
   // MB24: these blocks have changed the voters.

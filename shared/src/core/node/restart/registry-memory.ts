@@ -2,16 +2,14 @@
 
 import { sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
-import { faultsTolerated } from '../../../base/quorum.ts'
 import { KEPT_FIELDS, type KeptView, type SignedOffer } from '../../../formats/registry-memory.ts'
 import type { RegistryView } from '../../../formats/registry-view.ts'
 import { isNewer } from '../../mastership/election/known.ts'
 import type { ToAuthority } from '../../mastership/registry/node-requests.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import { doubtsOwnGrant } from '../log/recorded-reshape.ts'
-import { linkedMasters, reachesQuorum } from '../peers/masters.ts'
+import { hasWitnesses } from '../recovery/ending.ts'
 import { knownNodes, type NodeState } from '../state.ts'
-import { votersNow } from '../voters.ts'
 
 /**
  * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. The grant is only hearsay:
@@ -33,9 +31,7 @@ export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority
     recovered: log.recovered,
     view: restart.view ?? null,
     hearsay: own === undefined ? known?.credential : undefined,
-    // The votes that a signer gives to its engine do not reach the other members.
-    hasWitnesses: config.signs !== true && linkedMasters(state).length > 0 && reachesQuorum(state),
-    toleratesFaults: faultsTolerated(votersNow(state).length) > 0,
+    hasWitnesses: hasWitnesses(state),
     isStored,
   }
   return { t: 'shown', credential: own?.credential ?? null, reshape, memory }
@@ -50,27 +46,28 @@ export function promiseAndShow(step: CurrentStep, promised: SignedOffer | null):
   step.send.push({ kind: 'shown', message: shownBy(step.state, true) })
 }
 
-/** @param mayRecover this node claims a grant that may be recovering. Its mark follows from this view, and the next one may never arrive. */
-export function keepView(step: CurrentStep, mayRecover = false): void {
+/**
+ * The write is in the commit in which an emptied node stops asking, so no later restore forgets its lost disk.
+ * @param isFirst the first view of this process. The stored record may be signed with an earlier key.
+ */
+export function keepView(step: CurrentStep, isFirst: boolean): void {
   const { election, restart, config } = step.state
-  const { view: kept = null } = restart
+  const { view: kept } = restart
   // MJ1: arbiter nodes have the registry itself.
   if (election.view?.frozen !== null || config.arbiterNodes?.length) return
-  const view = kept === null || isNewer(election.view, kept) ? keptOf(election.view, kept) : kept
-  if (view !== kept) setRestart(step, { view })
-  if (mayRecover || kept === null || contentOf(view) !== contentOf(kept)) step.write.push({ kind: 'view', view })
+  const isNew = kept === undefined || isNewer(election.view, kept)
+  if (!isNew && (isNewer(kept, election.view) || kept.record === election.view.record)) return
+  const view = keptOf(election.view)
+  setRestart(step, { view })
+  if (isFirst || !isNew || !kept || contentOf(view) !== contentOf(kept)) step.write.push({ kind: 'view', view })
 }
 
-function keptOf(view: RegistryView, before: KeptView | null): KeptView {
+function keptOf(view: RegistryView): KeptView {
   const fields = Object.entries(view).filter(([name, value]) => name in KEPT_FIELDS && value !== undefined)
-  const ended = before?.quarantine?.flatMap(({ node, order }) => (view.bars.includes(node) ? [] : { node, order }))
-  const lifted = [...(before?.lifted ?? []), ...(ended ?? [])].slice(-LIMITS.nodesPerCluster)
-  const over = before?.pause && before.pause.until !== view.pause?.until ? [before.pause.until] : []
-  const resumed = [...(before?.resumed ?? []), ...over].slice(-LIMITS.nodesPerCluster)
-  return { ...(Object.fromEntries(fields) as KeptView), lifted, ...(resumed.length > 0 && { resumed }) }
+  return Object.fromEntries(fields) as KeptView
 }
 
-/** Without what a clean failover changes, so that it waits for no further write. */
-function contentOf({ epoch, version: _, syncSet: __, ...view }: KeptView): string {
-  return JSON.stringify([view, view.lastClean && epoch])
+/** Without what a clean failover or a switchover changes, so that it waits for no further write. */
+function contentOf({ epoch, version: _, syncSet: __, switchover, record, ...view }: KeptView): string {
+  return JSON.stringify([view, view.lastClean && epoch, switchover?.due === false && switchover, record !== undefined])
 }

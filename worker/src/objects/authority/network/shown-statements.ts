@@ -8,6 +8,7 @@ import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { ListedNode } from '@baton/shared/formats/registry-view'
 import type { Grant } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
+import { verifyRecord } from '@baton/shared/trust/registry-memory'
 import { nodeKeys, verifyListed, verifyMemory, verifyShown } from '../registry/statements.ts'
 import type { EntranceParts } from '../sessions/entrance.ts'
 import type { Refusals } from '../sessions/refusals.ts'
@@ -47,6 +48,7 @@ export class ShownStatements {
     const credential = message.memory.hearsay ?? message.credential
     const verified = await verifyShown(trust, cluster.cluster, { ...message, credential })
     const memory = await verifyMemory(trust, cluster.cluster, message.memory)
+    const record = await verifyRecord(trust, cluster.cluster, memory.view?.record)
     const unknown = namedBy(
       registry(),
       memory.view?.members ?? [],
@@ -63,6 +65,7 @@ export class ShownStatements {
       session: id,
       ...verified.value,
       memory,
+      record,
       vouched: listed.map((one) => one.registered),
     })
     const recalled = listed.filter(({ registered }) => nodeKeys(registry())(registered.node) === registered.key)

@@ -72,7 +72,6 @@ export class Insight {
         ...known,
         ...recorded,
         frozen,
-        ...(view.isFrozenByOperator && { isFrozenByOperator: true }),
         isFenced: permissionsInForce(registry, hearing, { now: clock.now(), wallClock: times.now }).fenced !== null,
         ...policyFacts(recordedPolicy(registry)),
         graceMs: Math.max(0, Math.ceil(graceMs)),

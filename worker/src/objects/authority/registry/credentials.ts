@@ -1,14 +1,16 @@
-/** Signs the recorded grant and sync set, after they were written. Ed25519 is deterministic, so repeats give the same bytes. */
+/** Signs the recorded grant, the sync set and the record, after they were written. Ed25519 is deterministic, so repeats give the same bytes. */
 
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Credential, Hash, Jws } from '@baton/shared/base/ids'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
-import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
+import { grantOf, recordedSyncSet, recordOf, viewOf } from '@baton/shared/core/mastership/registry/view'
 import type { Offer } from '@baton/shared/formats/registry-memory'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { Config } from '../../../env.ts'
 import type { Mirror } from '../arbiter-nodes/mirror.ts'
+
+type Signed = Pick<RegistryView, 'recorded' | 'record'>
 
 export class Credentials {
   readonly #authority: KeyPair
@@ -16,7 +18,7 @@ export class Credentials {
   readonly #mirror: Pick<Mirror, 'credential'> | null
   #latest: { readonly nonce: string; readonly epoch: number; readonly credential: Credential } | undefined
 
-  #recorded: { readonly registry: FoundedRegistry; readonly statement: Jws | null } | undefined
+  #recorded: { readonly registry: FoundedRegistry; readonly signed: Signed } | undefined
 
   /** @param mirror for a cluster with arbiter nodes, whose signatures replace the authority's (MJ1) */
   constructor({ authority, trust }: Pick<Config, 'authority' | 'trust'>, mirror: Pick<Mirror, 'credential'> | null) {
@@ -37,21 +39,25 @@ export class Credentials {
   }
 
   async view(registry: FoundedRegistry): Promise<RegistryView> {
-    return { ...viewOf(registry, await this.of(registry)), recorded: await this.#syncSet(registry) }
+    const [credential, signed] = await Promise.all([this.of(registry), this.#statements(registry)])
+    return { ...viewOf(registry, credential), ...signed }
   }
 
   offer(offer: Offer): Promise<Jws> {
     return signStatement('offer', offer, this.#authority.privateKey, this.#genesis)
   }
 
-  /** RG4: the signed sync set for peers to pass on. Cached by registry, which is immutable. */
-  async #syncSet(registry: FoundedRegistry): Promise<Jws | null> {
-    if (this.#recorded?.registry === registry) return this.#recorded.statement
+  /** The sync set for peers to pass on (RG4), and the record for nodes to keep (RG13). Cached by registry, which is immutable. */
+  async #statements(registry: FoundedRegistry): Promise<Signed> {
+    if (this.#recorded?.registry === registry) return this.#recorded.signed
     // The authority does not sign decisions of arbiter nodes.
-    const recorded = this.#mirror === null ? recordedSyncSet(registry) : null
-    const statement =
-      recorded === null ? null : await signStatement('syncSet', recorded, this.#authority.privateKey, this.#genesis)
-    this.#recorded = { registry, statement }
-    return statement
+    const syncSet = this.#mirror === null ? recordedSyncSet(registry) : null
+    if (syncSet === null) return { recorded: null }
+    const [recorded, record] = await Promise.all([
+      signStatement('syncSet', syncSet, this.#authority.privateKey, this.#genesis),
+      signStatement('record', recordOf(registry), this.#authority.privateKey, this.#genesis),
+    ])
+    this.#recorded = { registry, signed: { recorded, record } }
+    return { recorded, record }
   }
 }

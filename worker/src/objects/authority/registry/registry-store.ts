@@ -23,7 +23,8 @@ type Registered = Pick<
   | 'bars'
   | 'quarantine'
   | 'frozen'
-  | 'restoresItself'
+  | 'promised'
+  | 'founding'
   | 'offer'
 > & {
   readonly restore: (Omit<Restore, 'shown'> & { readonly shown: readonly (readonly [NodeId, Shown])[] }) | null
@@ -111,7 +112,8 @@ export function loadRegistry(sql: Sql): Registry {
 function writeCluster(sql: Sql, registry: UnfoundedRegistry | FoundedRegistry): void {
   const { network, cluster, founder, policy, policyChange, bars, quarantine, frozen, generation, version } = registry
   const restore = registry.restore === null ? null : { ...registry.restore, shown: [...registry.restore.shown] }
-  const still = { frozen, restoresItself: registry.restoresItself, offer: registry.offer, restore }
+  const founding = registry.status === 'unfounded' ? registry.founding : undefined
+  const still = { frozen, offer: registry.offer, promised: registry.promised, restore, founding }
   const registered: Registered = { network, cluster, founder, policy, policyChange, bars, quarantine, ...still }
   sql.run(
     `INSERT INTO cluster (only, generation, version, registered, founded) VALUES (1, ?, ?, ?, ?)

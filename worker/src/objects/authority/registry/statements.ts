@@ -11,7 +11,7 @@ import type { Trust } from '@baton/shared/trust/authority-keys'
 import { verifyBound } from '@baton/shared/trust/binding'
 import { verifyChain } from '@baton/shared/trust/certificate-chain'
 import { peekGrant, verifyCredential } from '@baton/shared/trust/credential'
-import { verifyOffer } from '@baton/shared/trust/offer'
+import { verifyOffer } from '@baton/shared/trust/registry-memory'
 import type { KeyOf } from '@baton/shared/trust/signed-requests'
 
 export function nodeKeys(registry: Registry): KeyOf {

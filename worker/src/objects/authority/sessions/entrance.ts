@@ -102,7 +102,7 @@ export class Entrance {
   /** The proof is valid. Opens a session unless another process of the node has one and answers. */
   async #enter(socket: WebSocket, challenged: Challenged, greeted: Greeted, { masters, table }: Tables): Promise<void> {
     const { id, source, challenge } = challenged
-    const { registered, chain, protocol, instance, hasGrant } = greeted
+    const { registered, chain, protocol, instance, hasGrant, firstNodes } = greeted
     const { clock, decider, admission, enrolment } = this.#parts
     const { node } = registered
     const objection = await this.#twins.objection({ node, instance, source })
@@ -110,10 +110,11 @@ export class Entrance {
     if (objection !== null) return this.refuse(socket, 'IDENTITY_IN_USE', objection, node)
     const late = objectionTo(admission, chain, clock.wallNow())
     if (late !== null) return this.refuse(socket, late.code, late.why, node)
+    if (greeted.wasAdmitted) enrolment.recall(chain)
     const enrolled = enrolment.enrol(chain, decider.state.registry)
     if (!enrolled.ok) return this.refuse(socket, enrolled.code, enrolled.why, node)
     const taken = decider.take(
-      { kind: 'memberSeen', member: registered, nonce: challenge, hasGrant },
+      { kind: 'memberSeen', member: registered, nonce: challenge, hasGrant, firstNodes },
       { kind: 'sessionOpened', node, session: id },
     )
     if (taken.rejected !== undefined) return this.refuse(socket, taken.rejected.code, taken.rejected.why, node)

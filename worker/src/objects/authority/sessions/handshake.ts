@@ -1,11 +1,12 @@
 /** ID5: verifies a node's answer to its challenge. The node signs it with the key in its certificate. */
 
-import type { UnixMs } from '@baton/shared/base/ids'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { CertificateChain } from '@baton/shared/trust/certificate-chain'
+import { verifyRecord } from '@baton/shared/trust/registry-memory'
 import { verifyStatement } from '@baton/shared/trust/statements'
 import { CONTROL_PROTOCOL } from '@baton/shared/wire/control'
 import { agreedVersion, disagreement } from '@baton/shared/wire/versions'
@@ -21,6 +22,9 @@ export interface Greeted {
   /** ID9. */
   readonly instance: ProcessInstance
   readonly hasGrant: boolean
+  readonly firstNodes: readonly NodeId[] | undefined
+  /** ID3: the authority has signed that it admitted this node. */
+  readonly wasAdmitted: boolean
 }
 
 /** Returns the node that has answered `challenge`. */
@@ -54,11 +58,14 @@ export async function acceptHello(
     return failure('CHALLENGE_INVALID', 'the proof does not identify its process')
   const { peerAddress, apiAddress, priority, noFailover } = said
   const certified = { node, key, site, expiresAt, certificate: hello.certificate }
+  const record = certificate.value.token === null ? undefined : await verifyRecord(genesis, cluster, hello.record)
   return success({
     registered: { ...certified, peerAddress, apiAddress, priority, noFailover },
     chain: certificate.value,
     protocol,
     instance,
     hasGrant,
+    firstNodes: said.firstNodes,
+    wasAdmitted: record?.nodes.some((one) => one.node === node && one.key === key) === true,
   })
 }

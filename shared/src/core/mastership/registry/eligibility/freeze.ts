@@ -25,11 +25,16 @@ export function frozenRefusal(registry: Created): Refusal | null {
  * left the sync set since. Waiting for a signed statement is no protection, because none covers bars, orders and pauses. A lie costs
  * failovers until a restore (RG13), or until an operator has removed the liar. The master goes on working meanwhile.
  */
-export function contradicted(step: RegistryStep, who: string, why: string, evidence: RegistryEvidence): RegistryStep {
+export function contradicted(
+  step: RegistryStep,
+  who: string,
+  why: string,
+  evidence: RegistryEvidence | null,
+): RegistryStep {
   const { registry } = step.state
   if (registry.status === 'absent' || registry.frozen !== null) return step
   const version = (registry.version + 1) as Version
-  const frozen: Created = { ...registry, version, frozen: `${who}: ${why}`, restoresItself: true, restore: null }
+  const frozen: Created = { ...registry, version, frozen: `${who}: ${why}`, restore: null }
   const { write, send } = changed(frozen)
   const events = [eventOf('frozen', frozen, { who, why, evidence, code: 'CLUSTER_FROZEN' })]
   return followedBy(step, stepOf({ ...step.state, registry: frozen }, { write: [write], send: [send], events }))

@@ -38,3 +38,8 @@ export function endExpiredPause(
   const next = { ...state, registry }
   return stepOf(next, { write: [write], send: [send], events: [event] })
 }
+
+/** RG13: a pause is remembered among the orders, so that a restore can tell that it has ended. */
+export function pauseId({ until }: Pick<PauseView, 'until'>): string {
+  return `pause-${until}`
+}

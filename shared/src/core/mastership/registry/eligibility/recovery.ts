@@ -1,11 +1,8 @@
 /** RG6: when a node without the logged votes of the previous master may become a recovering master. */
 
-import { type Instant, type NodeId, sameToken, type Token } from '../../../../base/ids.ts'
+import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { faultsTolerated } from '../../../../base/quorum.ts'
-import type { KeptView } from '../../../../formats/registry-memory.ts'
-import type { LastClean } from '../../../../formats/registry-view.ts'
-import type { Claim, Grant } from '../../../../formats/statements/types.ts'
-import { nextToken } from '../../election/known.ts'
+import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { type FoundedRegistry, grantedToken, type Hearing, type Recovery } from '../types.ts'
 import { electableStandbys, electionRefusal, hasWholeLog, logIsShort, refusal } from './electable.ts'
@@ -27,7 +24,14 @@ export function recoveryRefusal(
   claimant: Claimant | null = null,
 ): Refusal | null {
   const own = ownRefusal(registry, hearing, context, claimant)
-  return own ?? (claimant?.fences === true ? null : foreignRefusal(registry, hearing, context.now))
+  const off = permissionsInForce(registry, hearing, context).fenced?.nodes
+  const isFenced = claimant?.fences || (off && couldLead(registry, hearing).every((node) => off.includes(node)))
+  return own ?? (isFenced ? null : foreignRefusal(registry, hearing, context.now))
+}
+
+/** The nodes of the sync set that are not known to have lost their logs. */
+function couldLead({ syncSet }: FoundedRegistry, hearing: Hearing): readonly NodeId[] {
+  return syncSet.filter((node) => !logIsShort(hearing, node))
 }
 
 /** The conditions of a recovery that do not depend on other clusters. */
@@ -39,7 +43,9 @@ export function ownRefusal(
 ): Refusal | null {
   const { recoverAfterMs } = registry.policy
   if (registry.policy.recovery === 'operator' && permissionsInForce(registry, hearing, context).fenced === null) {
-    return notYet('an operator must first confirm that the hosts of the previous master are fenced')
+    return notYet(
+      `an operator must first run baton fence ${couldLead(registry, hearing).join(' ') || `for the lost hosts, or baton recovery continue ${registry.cluster}`}`,
+    )
   }
   const ageMs = context.now - hearing.startedAt
   if (ageMs < recoverAfterMs) {
@@ -60,16 +66,6 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   if (short.length === 0) return registry.recovery ?? { lastClean: clean }
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
   return { lastClean: { ...clean, syncSet, short: [...(clean.short ?? []), ...short] } }
-}
-
-/** RG13: the mark of a recovering grant, from the view on which its claim was based; null for any other view. It does not say which logs seemed short. */
-export function markFromBasis(
-  view: KeptView | null | undefined,
-  grant: Token & Pick<Grant, 'version'>,
-): LastClean | null {
-  if (view?.version !== grant.version - 1 || !sameToken(nextToken(view), grant)) return null
-  const { generation, epoch, syncSet, lastClean } = view
-  return lastClean ?? { token: { generation, epoch }, syncSet }
 }
 
 interface SignOfLife {

@@ -1,5 +1,5 @@
 /** RG8: chooses the master and sync set that a restore takes over: those of the highest signed statement that was shown or is recorded. */
-import { compareTokens, type NodeId, sameToken, type Token, type Version } from '../../../../base/ids.ts'
+import { compareTokens, type NodeId, sameToken, type Version } from '../../../../base/ids.ts'
 import type { Created, KnownGrant, Restore, Shown } from '../types.ts'
 
 /** Most nodes named in one text: the links limit its length. */
@@ -10,115 +10,84 @@ export interface Best {
   readonly syncSet: readonly NodeId[]
   /** The registry's version at which this sync set was recorded. */
   readonly version: Version
-  /** Why a newer master or sync set may exist; null: none can. */
-  readonly doubt: string | null
-  /** RG13: the nodes whose lost disks make the cluster recover, if nothing else is in doubt. */
-  readonly emptied: readonly NodeId[]
+  /** The nodes that cannot speak for their disks. Each may have been master after this grant. */
+  readonly lost: readonly NodeId[]
+  /** Why no log can be believed; null if nothing speaks against that. */
+  readonly conflict: string | null
 }
 
-/** Null when no grant was shown and none is recorded. */
-export function bestOf(registry: Created): Best | null {
-  const { restore } = registry
-  if (restore === null) return null
-  const shown = grantsIn(restore)
-  const grants = registry.status === 'founded' ? [registry.lastGrant, ...shown] : shown
-  const grant = grants.reduce<KnownGrant | null>(
-    (best, each) => (best !== null && !above(each, best) ? best : each),
-    null,
-  )
-  if (grant === null) return null
-  const reshapes = [...restore.shown.values()].flatMap(({ reshape }) => reshape ?? [])
-  const at: { syncSet: readonly NodeId[]; version: Version } =
-    registry.status === 'founded' && sameToken(registry.lastGrant, grant) && registry.master === grant.node
-      ? { syncSet: registry.syncSet, version: registry.syncSetVersion }
-      : { syncSet: grant.syncSet, version: grant.version }
-  let { syncSet, version } = at
-  for (const reshape of reshapes) {
-    if (!sameToken(reshape, grant) || reshape.node !== grant.node || reshape.version < version) continue
+/** Null when no grant is known. The registry can record only a master whose certificate it has. */
+export function bestOf(registry: Created, restore: Restore): Best | null {
+  const shown = [...restore.shown.values()]
+  const grants = grantsIn(registry, restore).sort((a, b) => compareTokens(b, a) || b.version - a.version)
+  const grant = grants.find(({ node }) => registry.nodes.has(node))
+  if (grant === undefined) return null
+  let { syncSet, version } = grant
+  if (registry.status === 'founded' && grant === registry.lastGrant) ({ syncSet, syncSetVersion: version } = registry)
+  for (const { reshape } of shown) {
+    if (!reshape || !sameToken(reshape, grant) || reshape.node !== grant.node || reshape.version < version) continue
     // A reshape names the version it changes, and is recorded under the next one.
     syncSet = reshape.syncSet
     version = (reshape.version + 1) as Version
   }
-  const conflict = doubtAbout(grant, grants, reshapes) ?? foundedTwice(restore, grant)
-  // The disk of each may hold a higher grant, or has held one.
-  const silent = syncSet.filter((node) => !provesGrant(restore.shown.get(node)))
-  const waits = silent.length === 0 ? null : `restore in progress: waiting for the grants of ${named(silent)}`
-  const hasAnswered = (node: NodeId) => restore.shown.get(node)?.memory !== undefined
-  // Any node may have been master unseen. Witnesses rule that out only if every voter is one, and none may lie.
-  const mayBeHidden = [...restore.shown.values()].some(({ memory }) => memory?.toleratesFaults)
-  const suspects = mayBeHidden ? withoutProof(restore) : silent
-  const emptied = conflict === null && silent.every(hasAnswered) ? suspects : []
-  return { grant, syncSet, version, doubt: conflict ?? waits, emptied }
+  const lost = [...new Set([...syncSet, ...restore.shown.keys()])].filter((node) => !proves(restore.shown.get(node)))
+  const rival = grants.find(
+    (one) => compareTokens(one, grant) >= 0 && (one.node !== grant.node || one.nonce !== grant.nonce),
+  )
+  const conflict = rival === undefined ? null : `both ${grant.node} and ${rival.node} have a grant that may be the last`
+  return { grant, syncSet: syncSet.filter((node) => registry.nodes.has(node)), version, lost, conflict }
+}
+
+function grantsIn(registry: Created, { shown, elsewhere }: Restore): KnownGrant[] {
+  const recorded = registry.status === 'founded' ? registry.lastGrant : null
+  return [recorded, elsewhere, ...[...shown.values()].map(({ grant }) => grant)].filter((grant) => grant !== null)
+}
+
+function proves(shown: Shown | undefined): boolean {
+  return shown !== undefined && shown.grant !== null && shown.memory?.hearsay === undefined
 }
 
 /**
- * RG13: the nodes that may have been master unseen on a disk that is lost, while no other member could tell. They stop a restore.
+ * RG13: why only an operator can end a restore in which every node has answered; null if it ends by itself.
  *
  * In a network of one member, two histories leave the same disks: the standby has lost its disk; or it took over while the master was away,
  * acknowledged blocks alone, and then lost its disk. Going on from the master's log is right in the first, and gives up those blocks in the
- * second. Only other members can tell the two apart, because they would have seen the later token. So a recovery beside an emptied node
- * needs the witnesses of a node whose log counts. It is not enough to look at the sync set: the registry may have recorded an addition of
- * which its master never heard.
+ * second. Only other members can tell the two apart. Without them the registry stays frozen, because a master that runs then goes on voting.
+ * It is not enough to look at the sync set: the registry may have recorded an addition of which its master never heard.
  */
-export function unwitnessed(restore: Restore, { syncSet, emptied }: Best): readonly NodeId[] {
-  const intact = syncSet.filter((node) => !emptied.includes(node))
-  const asked = emptied.length > 0 && intact.length > 0 ? intact : [...restore.shown.keys()]
-  return asked.some((node) => restore.shown.get(node)?.memory?.hasWitnesses) ? [] : withoutProof(restore)
+export function operatorNeeded(registry: Created, restore: Restore): string | null {
+  const best = bestOf(registry, restore)
+  const goOn = `Otherwise run baton recovery continue ${registry.cluster}`
+  if (best === null) return `No node knows a grant. Start a node that has its disk. ${goOn}`
+  if (best.conflict !== null) return `All nodes answer, but ${best.conflict}. ${goOn}`
+  const revoked = best.lost.filter((node) => !restore.shown.has(node))
+  if (revoked.length > 0) return awaiting(revoked)
+  if (best.lost.length === 0 || [...restore.shown.values()].some(({ memory }) => memory?.hasWitnesses)) return null
+  const unknown = `${named(best.lost)} may have been master alone, and no other member could tell. The cause is a lost disk or a doubted grant`
+  return `All nodes answer, but ${unknown}. Put a lost disk back. ${goOn}`
 }
 
-function withoutProof({ shown }: Restore): readonly NodeId[] {
-  return [...shown.keys()].filter((node) => !provesGrant(shown.get(node)))
-}
-
-function provesGrant(shown: Shown | undefined): boolean {
-  return shown !== undefined && shown.grant !== null && shown.memory?.hearsay === undefined
+export function awaiting(nodes: readonly NodeId[]): string {
+  return `It waits for ${named(nodes)}. If a host is lost for good, switch it off, and run baton fence ${nodes.slice(0, NAMED).join(' ')}`
 }
 
 /** What a restore still waits for; null when no restore is in progress. */
 export function restoreWaits(registry: Created): string | null {
-  if (registry.restore === null) return null
-  const awaited = registry.offer === undefined ? [] : unanswered(registry, registry.restore)
-  if (awaited.length > 0) return `restore in progress: waiting for ${named(awaited)}`
-  return bestOf(registry)?.doubt ?? 'restore in progress: no node has shown a grant'
+  return registry.restore && `restore in progress: waiting for ${named(unanswered(registry, registry.restore))}`
 }
 
 /**
  * RG13: the nodes that the registry or any node knows, and that have not answered. The sync set is not enough: the earlier registry may have granted any
- * of them. A revoked node counts as fenced.
+ * of them. If no disk knows the nodes, the founder's list does. A revoked node counts as fenced.
  */
-export function unanswered({ nodes }: Created, { shown, only }: Restore): readonly NodeId[] {
+export function unanswered(registry: Created, { shown, fenced = [] }: Restore): readonly NodeId[] {
+  const { nodes } = registry
   const listed = [...shown.values()].flatMap(({ memory }) => memory?.nodes ?? [])
-  const known = only ?? [...new Set([...nodes.keys(), ...listed])]
-  return known.filter((node) => !shown.has(node) && nodes.get(node)?.revoked !== true).sort()
+  const isBlank = registry.status === 'unfounded' && ![...shown.values()].some(proves)
+  const known = new Set([...nodes.keys(), ...listed, ...((isBlank && registry.founding?.firstNodes) || [])])
+  return [...known].filter((node) => !shown.has(node) && !fenced.includes(node) && !nodes.get(node)?.revoked).sort()
 }
 
 export function named(nodes: readonly NodeId[]): string {
   return (nodes.length > NAMED ? [...nodes.slice(0, NAMED), `${nodes.length - NAMED} more`] : nodes).join(', ')
-}
-
-/** An empty registry has granted epoch 1 to a founder with an empty disk, which lacks the log of the first epoch 1. */
-function foundedTwice({ shown }: Restore, best: KnownGrant): string | null {
-  const nonces = [...shown.values()].flatMap(({ grant }) =>
-    grant !== null && sameToken(grant, best) ? grant.nonce : [],
-  )
-  return new Set(nonces).size > 1 ? `restore in progress: one token was granted to ${best.node} twice` : null
-}
-
-/** Compares by token, then by version. */
-function above(a: KnownGrant, b: KnownGrant): boolean {
-  return (compareTokens(a, b) || a.version - b.version) > 0
-}
-
-function grantsIn(restore: Restore): readonly KnownGrant[] {
-  const shown = [...restore.shown.values()].flatMap(({ grant }) => grant ?? [])
-  return restore.elsewhere === null ? shown : [...shown, restore.elsewhere]
-}
-
-function doubtAbout(best: KnownGrant, grants: readonly KnownGrant[], reshapes: readonly Token[]): string | null {
-  const rival = grants.find((grant) => sameToken(grant, best) && grant.node !== best.node)
-  if (rival !== undefined) return `restore in progress: one token was granted to both ${best.node} and ${rival.node}`
-  if (reshapes.some((reshape) => compareTokens(reshape, best) > 0)) {
-    return 'restore in progress: a node has shown a reshape, but no node has shown the grant it belongs to'
-  }
-  return null
 }

@@ -55,6 +55,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
     node: who,
     syncSet,
     recovering: recovery !== null,
+    ...recovery,
     coming: comingAfter(registry, input.claim.coming, syncSet),
     nonce: input.claim.nonce,
     issuedAt: context.wallClock,

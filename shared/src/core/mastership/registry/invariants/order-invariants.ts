@@ -33,7 +33,7 @@ export function brokenOrders(
     broken.push('RG9: an order ended without a switch')
   }
   // RG13: another registry may have carried an order out, and lifted its bar.
-  const active = restored(was, is) ? was.orders.filter((order) => is.orders.includes(order)) : was.orders
+  const active = restored(was, is) ? was.orders.filter(({ id }) => is.orders.some((one) => one.id === id)) : was.orders
   if (active.some(({ node }) => was.bars.includes(node) && !is.bars.includes(node))) {
     broken.push('RG9: a bar was lifted while an order is active against its node')
   }

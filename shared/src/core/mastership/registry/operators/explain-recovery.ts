@@ -52,7 +52,7 @@ export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, contex
     context.isValidator
       ? now
       : `A node with an incomplete log takes over by itself when no node with a complete one was heard for ${after} and it has fetched the chain from ` +
-        `the other clusters. ${now} If no node takes over, accept the loss of data with: baton recovery allow-data-loss NODE`,
+        `the other clusters. ${now} If no node takes over, go on with what is here: baton recovery continue ${cluster}`,
   ]
 }
 

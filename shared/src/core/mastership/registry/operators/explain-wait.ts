@@ -90,7 +90,7 @@ function without(wait: Wait, who: string, cluster: string): readonly string[] {
   const commands =
     wait.recovery === 'signer'
       ? `run this on the host of ${who}: ${CONFIRM_SIGNER}`
-      : `run: baton recovery confirm-fenced ${cluster}; then, if the recovery does not end, baton recovery end ${cluster}`
+      : `run: baton fence ${wait.on.join(' ')}; then, if a recovery does not end, baton recovery continue ${cluster}`
   const off = `To go on without ${wait.on.join(', ')}, make sure that no process runs there any more`
   return [...linked(wait), ...start, `${off}, and ${commands}`]
 }
@@ -113,5 +113,5 @@ function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
     ? 'The chain needs this vote. As a last resort'
     : 'If the chain has stalled, start the clusters that are down. If that is impossible'
   const off = `switch off every old host and disk of ${cluster} that could still vote`
-  return [...soon, `${stalled}, ${off}, and run: baton recovery end ${cluster}`]
+  return [...soon, `${stalled}, ${off}, and run: baton recovery continue ${cluster}`]
 }

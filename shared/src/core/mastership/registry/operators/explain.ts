@@ -10,10 +10,13 @@ import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { permissionsInForce } from '../eligibility/permissions.ts'
+import { awaiting } from '../eligibility/restore-best.ts'
+import { missingFirstNodes } from '../grants/founding.ts'
 import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
 import { memoryOf } from '../planner/memory.ts'
+import type { Registry } from '../types.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 import { errorLines } from './explain-errors.ts'
 import { type ExplainContext, lostLogLines, recoveryLine, waitLines } from './explain-recovery.ts'
@@ -62,10 +65,8 @@ export function explain(
   const shortLogs = [...hearing.reports.keys()].filter((node) => logIsShort(hearing, node))
   const listenedMs = Math.round(context.now - hearing.startedAt)
   if (registry.status !== 'founded') {
-    const unknown =
-      'No master is recorded for this cluster, so no node can take over: its founder, which genesis names, has not registered. Start that node.'
     const restoring = registry.status === 'absent' ? [] : restoreLines(registry, hearing, context)
-    const lines = restoring.length > 0 ? restoring : [unknown]
+    const lines = restoring.length > 0 ? restoring : [whyUnfounded(registry)]
     const switchover = {
       to: null,
       why: restoring.length > 0 ? 'the registry is not restored yet' : 'the cluster has no master',
@@ -165,6 +166,14 @@ function switchoverNow(
   return obstacle === null
     ? { to: heir.node, why: null }
     : { to: null, why: `it would go to ${heir.node}, but ${obstacle}` }
+}
+
+function whyUnfounded(registry: Exclude<Registry, FoundedRegistry>): string {
+  const none = 'No master is recorded for this cluster, so no node can take over'
+  if (registry.status === 'absent' || registry.founding === undefined)
+    return `${none}: its founder, which genesis names, has not registered. Start that node.`
+  const missing = missingFirstNodes(registry)
+  return `${none}. An empty disk looks like a new one, so the founder begins only when all first nodes have answered. ${awaiting(missing)}`
 }
 
 /** RG8: how to end a freeze or a restore. */
@@ -304,7 +313,7 @@ function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: 
     lines.push(`A switchover to ${switchover.to ?? 'the best standby'} ${when} (${switchover.by}: ${switchover.why}).`)
   }
   if (dataLoss !== null) lines.push(`${dataLoss.by} has allowed ${dataLoss.node} to take over even if data is lost.`)
-  if (fenced !== null) lines.push(`${fenced.by} has confirmed that the lost hosts of the sync set are fenced.`)
+  if (fenced !== null) lines.push(`${fenced.by} has fenced ${fenced.nodes?.join(', ') || 'the lost hosts'}.`)
   if (syncSet.length === 1 && !logIsShort(hearing, master)) {
     const isLost = absenceOf(registry, hearing, master, context.now) !== null
     const remedy =

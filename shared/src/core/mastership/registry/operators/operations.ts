@@ -1,21 +1,20 @@
 /** Decides each operation (RG6, RG8, RG9, RG10, RC4). */
 
-import type { NodeId, Version } from '../../../../base/ids.ts'
+import type { Instant, NodeId, Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { barRefusal, withoutBar } from '../eligibility/bars.ts'
-import { hasRestarted, refusal } from '../eligibility/electable.ts'
+import { refusal } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
-import { pauseAt } from '../eligibility/pause.ts'
+import { pauseAt, pauseId } from '../eligibility/pause.ts'
+import { awaiting } from '../eligibility/restore-best.ts'
 import { askSwitchover } from '../grants/switchover.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
 import { withoutErrors } from '../planner/memory.ts'
-import type { Created, FoundedRegistry, Hearing, RegistryState } from '../types.ts'
+import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
 import { tokenOf } from '../types.ts'
-import { raise } from './restore.ts'
-import { acceptIncomplete } from './restore-adopt.ts'
 import type { Operator, Ruling } from './ruling.ts'
-import { askAll, offering, presentNodes } from './self-restore.ts'
+import { askAll, offering, rollCall } from './self-restore.ts'
 
 type Cell<Known extends Created, Name extends OperatorAction['act']> = (
   state: RegistryState & { readonly registry: Known },
@@ -24,41 +23,39 @@ type Cell<Known extends Created, Name extends OperatorAction['act']> = (
   context: RegistryContext,
 ) => Ruling
 
-export type RestoringOperation = 'freeze' | 'raise-generation' | 'accept-incomplete-restore'
-
-/** Operations of a restore (RG8). Also allowed before a cluster has a master, because its whole registry may have been lost. */
-export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, Name> } = {
+/** Also allowed before a cluster has a master, because its whole registry may have been lost. */
+export const RESTORING: { readonly [Name in 'freeze' | 'fence']: Cell<Created, Name> } = {
   freeze: ({ registry }, _action, { by, why }) => {
-    if (registry.frozen !== null && !registry.restoresItself)
-      return { ruling: 'repeat', why: 'the registry is already frozen' }
-    return change(registry, 'frozen', { frozen: `${by}: ${why}`, restoresItself: undefined, restore: null })
+    if (registry.frozen !== null) return { ruling: 'repeat', why: 'the registry is already frozen' }
+    return change(registry, 'frozen', { frozen: `${by}: ${why}`, restore: null })
   },
-  'raise-generation': ({ registry, hearing }, to) => {
-    const { generation, orders } = to
-    if (generation <= registry.generation) {
-      return refuse('BAD_REQUEST', `the generation must be above ${registry.generation}`)
-    }
-    const raised = raise(registry, to)
-    const activeOrders = raised.status === 'founded' ? raised.orders.length : orders.length
-    if (raised.bars.length > LIMITS.nodesPerCluster || activeOrders > LIMITS.activeOrders) {
-      return refuse('BAD_REQUEST', 'there are more bars or orders than a cluster can have')
-    }
-    return beginRestore(raised, hearing)
-  },
-  'accept-incomplete-restore': (state, _action, _operator, { now }) => {
-    const { registry, hearing } = state
-    if (whyFrozen(registry) === null) return refuse('BAD_REQUEST', 'the registry is neither frozen nor being restored')
-    // After `raise-generation`, the operator has waited for the nodes.
-    if (registry.restore !== null && registry.offer === undefined)
-      return { ruling: 'change', registry: acceptIncomplete(registry), event: 'restore-accepted' }
-    const present = presentNodes(hearing, now)
-    if (present.length === 0) return refuse('BAD_REQUEST', 'no node has a session: start those that are left')
-    return beginRestore(offering(state, present), hearing)
+  fence: (state, { nodes }, { by, why }, { now, wallClock: at }) => {
+    const { registry } = state
+    if (registry.status === 'unfounded' || whyFrozen(registry) !== null) return restoreWithout(state, nodes, now)
+    const unknown = nodes.find((node) => !registry.nodes.has(node))
+    if (unknown !== undefined) return refuse('UNKNOWN_NODE', `${unknown} has never registered`)
+    const promised = registry.promised && { promised: registry.promised.filter((node) => !nodes.includes(node)) }
+    return change(registry, 'fencing-confirmed', { fenced: { by, why, at, nodes }, ...promised })
   },
 }
 
-function beginRestore(registry: Created, hearing: Hearing): Ruling {
-  return { ruling: 'change', registry, event: 'generation-raised', send: askAll(registry, hearing) }
+/** RG13: an offer that the fenced nodes need not promise. It takes the others away from an earlier registry, so it is made only if it can complete. */
+function restoreWithout(
+  state: RegistryState & { readonly registry: Created },
+  nodes: readonly NodeId[],
+  now: Instant,
+): Ruling {
+  const fenced = [...new Set([...(state.registry.restore?.fenced ?? []), ...nodes])]
+  const { present, away } = rollCall(state, now)
+  if (present.length === 0) return refuse('BAD_REQUEST', 'no node has a session: start those that are left')
+  const missing = away.filter((node) => !fenced.includes(node) && !present.includes(node))
+  if (missing.length > 0)
+    return refuse(
+      'NOT_ELECTABLE',
+      `the registry cannot be restored yet. ${awaiting([...fenced.filter((node) => away.includes(node)), ...missing])}`,
+    )
+  const registry = offering(state, fenced)
+  return { ruling: 'change', registry, event: 'generation-raised', send: askAll(registry, state.hearing) }
 }
 
 /** Operations on a cluster that has a master. The compiler reports a missing one. */
@@ -85,18 +82,12 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     if (until <= wallClock || until - wallClock > LIMITS.pauseMs) {
       return refuse('BAD_REQUEST', `a pause must end in the future, and last at most ${LIMITS.pauseMs} ms`)
     }
-    return change(registry, 'paused', { pause: { by, why, until } })
+    const ordersSeen = [...registry.ordersSeen, pauseId({ until })].slice(-LIMITS.ordersRemembered)
+    return change(registry, 'paused', { pause: { by, why, until }, ordersSeen })
   },
   resume: ({ registry }, _action, _operator, { wallClock }) => {
     if (pauseAt(registry, wallClock) === null) return { ruling: 'repeat', why: 'no pause is active' }
     return change(registry, 'resumed', { pause: null })
-  },
-  'confirm-fenced': ({ registry, hearing }, _action, { by, why }, { wallClock: at }) => {
-    // RG2: whatever the policy, a restarted node of a cluster that signs for an engine waits for this.
-    if (registry.policy.recovery === 'automatic' && !registry.syncSet.some((node) => hasRestarted(hearing, node))) {
-      return refuse('BAD_REQUEST', 'this cluster recovers automatically, so fencing need not be confirmed')
-    }
-    return change(registry, 'fencing-confirmed', { fenced: { by, why, at } })
   },
   'allow-data-loss': ({ registry }, { node }, { by, why }, { wallClock: at }) => {
     if (!registry.nodes.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
@@ -110,7 +101,6 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
 
 /** Operations that refer to the recorded token. Refused while the registry is frozen or being restored, because its token may be out of date. */
 export const ABOUT_THE_TOKEN: ReadonlySet<OperatorAction['act']> = new Set([
-  'confirm-fenced',
   'allow-data-loss',
   'end-recovery',
   'switchover',

@@ -3,16 +3,16 @@
  * to take no further decision of a lower one. So the earlier registry may still run.
  */
 
-import type { Generation, Instant, NodeId } from '../../../../base/ids.ts'
+import type { Generation, Instant, NodeId, Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { stepOf } from '../../../../base/step.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
-import { bestOf, named, unanswered, unwitnessed } from '../eligibility/restore-best.ts'
+import { awaiting, operatorNeeded, unanswered } from '../eligibility/restore-best.ts'
 import type { RegistryContext, RegistryInput, RegistrySend, RegistryStep } from '../messages.ts'
 import { registerNode } from '../nodes/registration.ts'
 import { changed, eventOf, followedBy } from '../outcome.ts'
 import type { Created, Hearing, RegistryState } from '../types.ts'
-import { endOf, raise, shown } from './restore.ts'
+import { endOf, shown } from './restore.ts'
 
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type State = RegistryState & { readonly registry: Created }
@@ -28,10 +28,9 @@ export function hearShown(state: State, input: Input<'shown'>, { now }: Registry
   const { registry, hearing } = step.state as State
   const isValid = step.rejected === undefined || step.rejected.code === 'TOKEN_CONFLICT'
   if (!isValid || whyFrozen(registry) === null) return step
-  const { node, session, grant, reshape, memory, vouched = [] } = input
-  const heard = new Map(hearing.shown).set(node, { grant, reshape, memory, session, at: now })
-  const noted =
-    registry.frozen === null ? step : { ...step, state: { registry, hearing: { ...hearing, shown: heard } } }
+  const { node, session, grant, reshape, memory, record, vouched = [] } = input
+  const heard = new Map(hearing.shown).set(node, { grant, reshape, memory, record, session, at: now })
+  const noted: RegistryStep = { ...step, state: { registry, hearing: { ...hearing, shown: heard } } }
   return vouched
     .filter((one) => !registry.nodes.has(one.node))
     .reduce((before, one) => followedBy(before, registerNode(before.state as State, one)), noted)
@@ -52,7 +51,7 @@ export function tendRestore(step: RegistryStep, { node, session }: Input<'report
 
 function nextStep(state: State, node: NodeId, session: string, now: Instant): RegistryStep {
   const { registry, hearing } = state
-  if (registry.restore !== null) {
+  if (registry.restore !== null && registry.offer !== undefined) {
     // The last node that was awaited may have been revoked.
     const end = endOf(registry)
     if (end !== null) return changedTo({ hearing, registry: end.registry }, end.event, { who: node, ...end.about })
@@ -76,11 +75,18 @@ function nextStep(state: State, node: NodeId, session: string, now: Instant): Re
 }
 
 /** The registry with an offer. It needs an open session: that id is random, and no other registry has it. */
-export function offering(state: State, only?: readonly NodeId[]): Created {
+export function offering(state: State, fenced?: readonly NodeId[]): Created {
   const generation = nextGeneration(state)
-  const raised = raise(state.registry, { generation, bars: [], orders: [] })
   const offer = `${generation}-${openSessions(state.hearing)[0]!.id}`
-  return { ...raised, offer, restore: { shown: new Map(), elsewhere: null, only } }
+  const version = (state.registry.version + 1) as Version
+  return {
+    ...state.registry,
+    generation,
+    version,
+    frozen: null,
+    offer,
+    restore: { shown: new Map(), elsewhere: null, fenced },
+  }
 }
 
 /** Only signed generations count, so no node can use up the numbers. */
@@ -94,43 +100,40 @@ function openSessions({ sessions }: Hearing): readonly { readonly node: NodeId; 
 }
 
 /** The nodes that answer now. The session of a lost host can stay open for minutes. */
-export function presentNodes(hearing: Hearing, now: Instant): readonly NodeId[] {
+function presentNodes(hearing: Hearing, now: Instant): readonly NodeId[] {
   const heardAt = (node: NodeId) =>
     Math.max(hearing.sessions.get(node)!.at, hearing.reports.get(node)?.at ?? 0, hearing.reportedAt?.get(node) ?? 0)
   return openSessions(hearing).flatMap(({ node }) => (now - heardAt(node) < ASK_AGAIN_MS ? node : []))
 }
 
-/** A promise takes a node away from the earlier registry. So none is asked for unless this one could complete. */
-function offerObstacle({ registry, hearing }: State, now: Instant): string | null {
-  const byHand = `run baton restore accept-incomplete ${registry.cluster}`
-  if (registry.restoresItself !== true)
-    return `To end the freeze, run baton restore raise-generation ${registry.cluster}`
+/** The known nodes that do not answer now, and what the others have shown. */
+export function rollCall({ registry, hearing }: State, now: Instant) {
   const present = presentNodes(hearing, now)
   const heard = [...(hearing.shown ?? [])].filter(
     ([node, { session }]) => present.includes(node) && hearing.sessions.get(node)?.id === session,
   )
   const restore = { shown: new Map(heard), elsewhere: null }
   const away = [...new Set([...unanswered(registry, restore), ...present])].filter((node) => !restore.shown.has(node))
-  if (away.length > 0) return `It waits for ${named(away)}. If a node is lost for good, fence it, and ${byHand}`
-  const best = bestOf({ ...registry, restore })
-  if (best === null || (best.doubt !== null && best.emptied.length === 0))
-    return `All nodes answer, but their disks lack something (${best?.doubt ?? 'no node has shown a grant'}): ${byHand}`
-  const emptied = unwitnessed(restore, best)
-  if (emptied.length === 0) return null
-  const unknown = `${named(emptied)} may have been master alone, and no other member could tell. The cause is a lost disk or a doubted grant`
-  return `All nodes answer, but ${unknown}. Put a lost disk back, or start the other members. Otherwise ${byHand}`
+  return { present, restore, away }
+}
+
+/** A promise takes a node away from the earlier registry. So none is asked for unless this one could complete. */
+function offerObstacle(state: State, now: Instant): string | null {
+  const { restore, away } = rollCall(state, now)
+  return away.length > 0 ? awaiting(away) : operatorNeeded(state.registry, restore)
 }
 
 /** Why the registry grants nothing, and what ends that. Null: it grants. */
 export function whyStill(state: State, now: Instant): string | null {
-  const { frozen, cluster } = state.registry
-  const why = whyFrozen(state.registry)
-  if (why === null) return null
-  const end =
-    frozen === null
-      ? `If a node is lost for good, fence it, and run baton restore accept-incomplete ${cluster}`
-      : (offerObstacle(state, now) ?? 'It restores itself within seconds')
-  return `${why.slice(0, LIMITS.whyCharacters - end.length - 2)}. ${end}`
+  const { frozen, restore } = state.registry
+  if (frozen === null && restore === null) return null
+  const end = restore
+    ? awaiting(unanswered(state.registry, restore))
+    : (offerObstacle(state, now) ?? 'It restores itself within seconds')
+  return `${(frozen ?? 'restore in progress').slice(0, LIMITS.whyCharacters - end.length - 2)}. ${end}`.slice(
+    0,
+    LIMITS.whyCharacters,
+  )
 }
 
 export function askAll(registry: Created, hearing: Hearing): readonly RegistrySend[] {

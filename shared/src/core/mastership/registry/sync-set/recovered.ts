@@ -54,7 +54,10 @@ function recoveredRefusal(registry: FoundedRegistry, who: string, token: Token, 
   }
   const { lastClean } = registry.recovery
   if (by.missing !== undefined && lastClean.needsAll)
-    return refusal('NOT_ELECTABLE', 'a restore has lost which logs are complete, so all of them must be read')
+    return refusal(
+      'NOT_ELECTABLE',
+      'a fenced node may have had later votes, so only an operator ends the recovery without its log',
+    )
   if (lastClean.syncSet.includes(by.from)) return null
   return refusal('STATEMENT_INVALID', `${by.from} was not in the sync set of the last clean epoch`)
 }
