@@ -22,7 +22,6 @@ type AlertCause =
   | 'fork'
   /** GU8, of `differs-from-network`. */
   | 'repairs-itself'
-  /** RG13, of `cluster-frozen`: the freeze does not end by itself. */
   /** Of `slow-node`: short faults have repeated. */
   | 'recurs'
   /** AR7, of `archive-stuck`: files leave a folder that works. */

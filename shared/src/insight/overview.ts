@@ -107,7 +107,6 @@ export interface ClusterFacts extends ErrorLists {
   readonly nodes: readonly NodeFacts[]
   readonly recovering: boolean
   readonly frozen: string | null
-  /** RG13: that freeze does not end by itself. A node tells that with its alert. */
   /** RG6: an operator has confirmed the fencing, and that still counts. */
   readonly isFenced?: boolean
   readonly pause: PauseView | null
