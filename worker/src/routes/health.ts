@@ -6,6 +6,7 @@ import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { type Env, readConfig } from '../env.ts'
 import { isAnyUsed } from '../objects/directory/jurisdiction.ts'
 import { networkDirectory, otherDirectories, otherJurisdictions } from '../place.ts'
+import { asideFor } from '../standing-aside.ts'
 import { VERSION } from '../version.ts'
 import type { AppContext } from './context.ts'
 import { json } from './responses.ts'
@@ -34,6 +35,7 @@ const health = createRoute({
       }),
     ),
     500: json('Not configured', errorSchema),
+    503: json('For a moment, so that a proxy tries the other control plane. Never with the query `live`', errorSchema),
   },
 })
 
@@ -70,6 +72,11 @@ export function healthRoute(app: OpenAPIHono<AppContext>): void {
     const { genesis, genesisHash, authority } = read.config
     const moved = await whyMoved(context.env, genesis.network)
     if (moved !== null) return context.json(moved.toJSON(), 500)
+    const frozen = context.req.query('live') === undefined ? asideFor(Date.now()) : null
+    if (frozen !== null) {
+      const why = `the registry of ${frozen} cannot be restored here now, and another control plane may have it`
+      return context.json(new BatonError('UNREACHABLE', why, { remedy: `see baton explain ${frozen}` }).toJSON(), 503)
+    }
     const location = locationOf(context.env)
     const body = {
       ok: true as const,

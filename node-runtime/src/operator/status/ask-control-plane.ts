@@ -30,7 +30,7 @@ export async function askControlPlane(url: string): Promise<{ masters: readonly 
   if (overview !== null) return { masters: [], overview }
   const masters = async () => {
     const health = z.object({ network: networkId })
-    const { network } = await new AuthorityHttp(url, { answerMs: SEARCH_MS }).ask(health, '/healthz')
+    const { network } = await new AuthorityHttp(url, { answerMs: SEARCH_MS }).ask(health, '/healthz?live')
     return masterAddresses(url, { network })
   }
   return { masters: await masters().catch(() => []), overview }

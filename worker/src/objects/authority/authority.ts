@@ -10,6 +10,7 @@ import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { MastersTally, RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { operatorInput, type ToAuthority, unsignedInput } from '@baton/shared/core/mastership/registry/node-requests'
+import { isInTheWay } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { whyFormer } from '@baton/shared/core/membership/standing'
 import type { OrderView } from '@baton/shared/formats/registry-view'
 import { verifyAccessToken } from '@baton/shared/trust/access-token'
@@ -19,6 +20,7 @@ import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import { EventLog } from '../../adapters/event-log.ts'
 import { writeMeta } from '../../adapters/meta.ts'
 import type { Sql } from '../../adapters/sql.ts'
+import { standAside } from '../../standing-aside.ts'
 import type {
   EventsQuery,
   KnownNodes,
@@ -491,6 +493,10 @@ export class Authority {
     if (taken.tickAfterMs !== null) this.#parts.backstop.wakeAt(this.#parts.clock.wallNow() + taken.tickAfterMs)
     if (taken.sends.length > 0) void this.#outbox.deliver(taken)
     this.#shown.settled(taken.registry)
+    if (taken.events.some(({ event }) => event === 'claim-refused' || event === 'reshape-refused')) {
+      const { cluster, clock } = this.#parts
+      standAside(cluster.cluster, () => isInTheWay(this.#decider.state, clock.now()), Date.now())
+    }
   }
 
   #settleDirectory(): void {

@@ -3,7 +3,7 @@
  * to take no further decision of a lower one. So the earlier registry may still run.
  */
 
-import type { Generation, Instant, NodeId, Version } from '../../../../base/ids.ts'
+import { compareTokens, type Generation, type Instant, type NodeId, type Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import { stepOf } from '../../../../base/step.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
@@ -11,7 +11,7 @@ import { awaiting, operatorNeeded, unanswered } from '../eligibility/restore-bes
 import type { RegistryContext, RegistryInput, RegistrySend, RegistryStep } from '../messages.ts'
 import { registerNode } from '../nodes/registration.ts'
 import { changed, eventOf, followedBy } from '../outcome.ts'
-import type { Created, Hearing, RegistryState } from '../types.ts'
+import type { Created, Hearing, RegistryState, Shown } from '../types.ts'
 import { endOf, shown } from './restore.ts'
 
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
@@ -121,6 +121,20 @@ export function rollCall({ registry, hearing }: State, now: Instant) {
 function offerObstacle(state: State, now: Instant): string | null {
   const { restore, away } = rollCall(state, now)
   return away.length > 0 ? awaiting(away) : operatorNeeded(state.registry, restore)
+}
+
+/**
+ * RG14: whether this registry cannot restore itself now, while another one may still be whole. Only signed statements count as signs of that one, so that
+ * no member can take the control plane away from the others.
+ */
+export function isInTheWay({ registry, hearing }: RegistryState, now: Instant): boolean {
+  if (registry.status === 'absent' || registry.frozen === null) return false
+  const isForeign = ({ grant, memory }: Shown) =>
+    (grant !== null && (registry.status === 'unfounded' || compareTokens(grant, registry.lastGrant) > 0)) ||
+    (memory?.promised != null &&
+      memory.promised.generation >= registry.generation &&
+      memory.promised.id !== registry.offer)
+  return [...(hearing.shown?.values() ?? [])].some(isForeign) && offerObstacle({ registry, hearing }, now) !== null
 }
 
 /** Why the registry grants nothing, and what ends that. Null: it grants. */
