@@ -64,6 +64,10 @@ export interface RegistryMemory<Promised = Jws> {
   readonly view: KeptView | null
   /** The highest grant of a node that may have lost its disk, and with it a higher grant. Earlier registries would take it for a proof, so it is not shown as one. */
   readonly hearsay?: Credential | undefined
+  /** The node has not copied its master's log since it lost its own. */
+  readonly lacksLog?: boolean | undefined
+  /** The nodes that it has asked to add to its sync set. The registry may have recorded that. */
+  readonly pending?: readonly NodeId[] | undefined
   /** Other members get the votes of this cluster, so they can tell what a lost disk has voted. */
   readonly hasWitnesses?: boolean | undefined
   /** All that is shown with this is on disk. Only answers to `wantShown` wait for the commit. */

@@ -36,6 +36,7 @@ export const lastCleanSchema = z.object({
   token: id.token,
   syncSet: id.nodeIds,
   short: id.nodeIds.optional(),
+  unheard: id.nodeIds.optional(),
   needsAll: z.boolean().optional(),
   needsWitnesses: z.boolean().optional(),
 })

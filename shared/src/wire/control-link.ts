@@ -15,7 +15,7 @@ export type ControlRequest =
 /** Messages without an answer, or answered only by an event. */
 export type ControlNotice = Extract<
   ToAuthority,
-  { readonly t: 'report' | 'results' | 'findings' | 'shown' | 'notices' | 'mirror' | 'asked' }
+  { readonly t: 'report' | 'results' | 'findings' | 'shown' | 'notices' | 'mirror' | 'asked' | 'getEvents' | 'events' }
 >
 
 /**
@@ -58,6 +58,8 @@ export interface ControlLinkHandler {
   /** A signed master table, not yet verified (NW2). */
   onMasters(table: Jws): void
   onSessionClosed(node: NodeId): void
+  /** RG11. */
+  onEvents?(frame: Extract<FromAuthority, { readonly t: 'events' | 'wantEvents' }>): void
   /** Owner-signed notices, not yet verified (ID8). */
   onNotices(notices: readonly Jws[]): void
   /** The authority has received the report that was sent at `sentAt`. Later timeouts are measured from `sentAt`. */

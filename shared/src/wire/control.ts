@@ -6,6 +6,7 @@
 
 import type { Jws, NodeId, SiteId, Version } from '../base/ids.ts'
 import { LIMITS } from '../base/limits.ts'
+import type { EventPage } from '../core/mastership/registry/event-chain.ts'
 import type { EdgeAsk, NoticesFrame, SilenceElsewhere } from '../core/mastership/registry/node-requests.ts'
 import type { RegistryView } from '../formats/registry-view.ts'
 import { isChainNotice } from '../trust/continuation-notice.ts'
@@ -77,6 +78,10 @@ export type FromAuthority =
     }
   /** RG13: asks for `shown` again, after a promise if there is an offer. */
   | { readonly t: 'wantShown'; readonly offer: Jws | null }
+  /** RG11: events for the node to keep. They replace those that it has from the first of their numbers on. */
+  | { readonly t: 'events'; readonly page: EventPage }
+  /** RG11: asks for the kept page that has this event. */
+  | { readonly t: 'wantEvents'; readonly seq: number }
   /** RG3: asks for a report now. Sent only to nodes whose reports name their round trip. */
   | { readonly t: 'wantReport' }
   | { readonly t: 'refused'; readonly code: string; readonly why: string }

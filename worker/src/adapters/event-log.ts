@@ -7,11 +7,13 @@ import { CHAIN_START, type ChainedEvent, chainEvent } from '@baton/shared/core/m
 import type { EventSearch, FoundEvents } from './event-search.ts'
 import type { Sql } from './sql.ts'
 
+const EVENTS_STAY = `CREATE TRIGGER events_stay BEFORE DELETE ON events BEGIN SELECT RAISE(ABORT, 'events are never deleted'); END`
+
 export const EVENT_TABLE = [
   `CREATE TABLE events (
     seq INTEGER PRIMARY KEY, at INTEGER NOT NULL, event TEXT NOT NULL, previous TEXT NOT NULL, hash TEXT NOT NULL
   )`,
-  `CREATE TRIGGER events_stay BEFORE DELETE ON events BEGIN SELECT RAISE(ABORT, 'events are never deleted'); END`,
+  EVENTS_STAY,
   `CREATE TRIGGER events_are_final BEFORE UPDATE ON events BEGIN SELECT RAISE(ABORT, 'events are final'); END`,
 ]
 
@@ -52,11 +54,21 @@ export function appendEvent(sql: Sql, at: UnixMs, event: unknown): number {
   return seq
 }
 
+/** Puts events that continue this log at some point into their place, and appends the later ones of the log again. Must be called in a transaction. */
+export function insertEvents(sql: Sql, events: readonly ChainedEvent[]): void {
+  const moved = sql.all<Row>('SELECT * FROM events WHERE seq >= ? ORDER BY seq', events[0]!.seq)
+  sql.run('DROP TRIGGER events_stay')
+  sql.run('DELETE FROM events WHERE seq >= ?', events[0]!.seq)
+  sql.run(EVENTS_STAY)
+  for (const { at, event } of events) appendEvent(sql, at, event)
+  for (const { at, event } of moved) appendEvent(sql, at as UnixMs, JSON.parse(event))
+}
+
 type Row = { seq: number; at: number; event: string; previous: string; hash: string }
 
 /** Events with `seq > after`, oldest first. */
-export function readEvents(sql: Sql, after: number, limit: number): readonly ChainedEvent[] {
-  return chained(sql.all<Row>('SELECT * FROM events WHERE seq > ? ORDER BY seq LIMIT ?', after, limit))
+export function readEvents(sql: Sql, after: number, limit: number, characters?: number): readonly ChainedEvent[] {
+  return chained(sql.all<Row>('SELECT * FROM events WHERE seq > ? ORDER BY seq LIMIT ?', after, limit), characters)
 }
 
 /** The last events with `seq < before`, oldest first. */
@@ -88,11 +100,11 @@ export function isFullPage(events: readonly ChainedEvent[], limit: number): bool
 }
 
 /** The first rows, as many as fit into a page (HI5). */
-function chained(rows: readonly Row[]): ChainedEvent[] {
+function chained(rows: readonly Row[], charactersMax: number = LIMITS.eventPageCharacters): ChainedEvent[] {
   let characters = 0
   const last = rows.findIndex(({ event }) => {
     characters += event.length
-    return characters >= LIMITS.eventPageCharacters
+    return characters >= charactersMax
   })
   return (last === -1 ? rows : rows.slice(0, last + 1)).map(({ seq, at, event, previous, hash }) => ({
     seq,

@@ -139,20 +139,20 @@ function addRecovery(program: Command): void {
     .description('state that these hosts are switched off, so that no recovery or restore waits for them')
     .argument('<nodes...>')
     .option(...YES)
-    .action(lazy(async () => (await import('./recovery.ts')).fence))
+    .action(lazy(async () => (await import('./fence.ts')).fence))
   const recovery = program.command('recovery').description('recover a cluster that has lost nodes of its sync set')
   asOperation(recovery.command('continue'))
     .description('vote again with the logs and blocks that are here; what only lost disks had is given up')
     .argument('<cluster>')
     .option(...YES)
     .option(...GIVE_UP)
-    .action(lazy(async () => (await import('./continue-without.ts')).continueWithout))
+    .action(lazy(async () => (await import('./recovery-continue.ts')).continueWithout))
   const restore = program.command('restore').description('restore a cluster whose registry is an old copy')
   asOperation(restore.command('freeze'))
     .description('freeze the registry: no other node can take over until the nodes have restored it')
     .argument('<cluster>')
     .option(...YES)
-    .action(lazy(async () => (await import('./recovery.ts')).freeze))
+    .action(lazy(async () => (await import('./restore-freeze.ts')).freeze))
 }
 
 /** Only a dangerous operation has `--yes`. */

@@ -20,6 +20,7 @@ import { AuthorityBridge } from './authority/authority-bridge.ts'
 import { Carrier } from './authority/carrier.ts'
 import { ClaimRelay } from './authority/claim-relay.ts'
 import { reportFindings } from './authority/findings-reporter.ts'
+import { keepEvents } from './authority/kept-events.ts'
 import { pollMasters } from './authority/master-poll.ts'
 import { reportResults } from './authority/result-reporter.ts'
 import { sessionIdentity } from './authority/session-identity.ts'
@@ -107,6 +108,7 @@ export function openMastership(
   reportResults(node, control, everyMs)
   reportFindings(node, control, everyMs())
   pollMasters(node, control)
+  bridge.onEvents = keepEvents(node, control)
   const { authorityUrl } = config
   if (authorityUrl !== null && arbiterNode === null) {
     const atAddress = new IdentityClient(authorityUrl, config.genesis.network)

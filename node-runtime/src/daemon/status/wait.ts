@@ -8,7 +8,7 @@ import { unheardPromises } from '@baton/shared/core/node/peers/later-copies'
 import { policyIn } from '@baton/shared/core/node/policies'
 import {
   awaitsFallback,
-  hasWitnesses,
+  lacksEvidence,
   lastClean,
   mayFallBack,
   missingLogs,
@@ -16,7 +16,7 @@ import {
 import { couldFence } from '@baton/shared/core/node/recovery/fence'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
-import type { NodeState } from '@baton/shared/core/node/state'
+import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { isVoter, otherVotersBut, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { Wait } from '@baton/shared/formats/wait'
@@ -35,9 +35,8 @@ export function waitOf(state: NodeState, now: Instant): Wait | null {
 /** Who begins the recovery, or ends the one that has begun. */
 function recoveryOf(state: NodeState): Wait['recovery'] {
   const { config, recovery } = state
-  if (policyIn(config, config.election.cluster)?.recovery !== 'automatic' || lastClean(state)?.needsAll)
-    return 'operator'
-  if (unheardPromises(state).length > 0 || (lastClean(state)?.needsWitnesses && !hasWitnesses(state))) return 'operator'
+  if (policyIn(config, config.election.cluster)?.recovery !== 'automatic' || lacksEvidence(state)) return 'operator'
+  if (unheardPromises(state).length > 0) return 'operator'
   const isAutomatic = recovery === null ? config.signs !== true || couldFence(state) : mayFallBack(state)
   return isAutomatic ? 'automatic' : 'signer'
 }
@@ -56,7 +55,7 @@ export function lateNodes({ guard, config }: NodeState, now: Instant): readonly 
 }
 
 function ofRestart(state: NodeState, now: Instant): Found | null {
-  const [{ phase }, { ownActs }] = [state.restart, state.peers]
+  const [{ phase }, { ownActs }] = [state.restart, state.heights]
   switch (phase.kind) {
     case 'asking':
     case 'attaching':
@@ -70,6 +69,8 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
       if (unheardPromises(state).length > 0) return forNodes('logs', state, unheardPromises(state))
       return { kind: 'blocks', on: [], away: [], height: phase.height }
     case 'current':
+      if (state.consensus.kind === 'idle' && isLeading(state) && unheardPromises(state).length > 0)
+        return forNodes('logs', state, unheardPromises(state))
       if (ownActs !== null && now - ownActs.since >= patienceMs(state.config.election))
         return { kind: 'answers', on: [], away: [], clusters: otherVotersBut(state, ownActs.answered) }
       return needsEveryNode(state) ? forNodes('every-node', state, lateNodes(state, now)) : null

@@ -72,6 +72,8 @@ export const record = z.object({
   nodes: z.array(z.object({ node: id.nodeId, key: id.publicKey })).max(LIMITS.nodesPerCluster),
 })
 
+export const eventHead = z.object({ ...inCluster, hash: id.hash })
+
 const claimEvidence = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('refused') }),
   z.object({ kind: z.literal('silence'), forMs: id.count }),
@@ -318,6 +320,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   syncSet,
   offer,
   record,
+  eventHead,
   certificate,
   claim,
   resignation,

@@ -35,6 +35,7 @@ export const STATEMENT_TYPES = {
   syncSet: 'baton-sync-set+jws',
   offer: 'baton-offer+jws',
   record: 'baton-record+jws',
+  eventHead: 'baton-event-head+jws',
   certificate: 'baton-certificate+jws',
   claim: 'baton-claim+jws',
   resignation: 'baton-resignation+jws',
@@ -83,6 +84,13 @@ export interface Grant {
   /** Repeats the nonce of the claim: only the process that sent the claim becomes master (EL5). */
   readonly nonce: string
   readonly issuedAt: UnixMs
+}
+
+/** RG11: the last event of a page that the authority has given to a node. Its hash covers all earlier events. */
+export interface EventHead {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  readonly hash: Hash
 }
 
 /** Signed by the cluster's owner key, or by the key of a join token that the owner signed (ID2, ID3). */
@@ -440,6 +448,7 @@ export interface StatementPayloads {
   readonly syncSet: RecordedSyncSet
   readonly offer: Offer
   readonly record: RegistryRecord
+  readonly eventHead: EventHead
   readonly certificate: NodeCertificate
   readonly claim: Claim
   readonly resignation: Resignation

@@ -49,6 +49,7 @@ import { Operators } from './operators/operators.ts'
 import { Sightings } from './operators/sightings.ts'
 import { Credentials } from './registry/credentials.ts'
 import { Decider, type Taken } from './registry/decider.ts'
+import { KeptEvents } from './registry/kept-events.ts'
 import { orderAnswer } from './registry/order-answer.ts'
 import { Outbox, replyOf } from './registry/outbox.ts'
 import type { Registrar } from './registry/registrar.ts'
@@ -101,8 +102,10 @@ export class Authority {
   readonly #lasting: LastingAlerts | null
   readonly #waiters: EventWaiters
   readonly #sightings: Sightings
+  readonly #kept: KeptEvents
   #requests = 0
   #lookedAt = 0
+  #silence: ReturnType<typeof setTimeout> | null = null
   #probedAt: number
 
   constructor(parts: AuthorityParts) {
@@ -193,6 +196,7 @@ export class Authority {
       mirror === null ? new Cuts({ decider, directory: this.#directory, decide: (input) => this.#decide(input) }) : null
     const nodes = { ...parts, trust: notices.trust, refusals: this.#refusals, view: () => this.insight.view() }
     this.#remote = mirror && new RemoteArbiter({ ...nodes, mirror, onGrant: () => this.#settleDirectory() })
+    this.#kept = new KeptEvents(parts, () => this.#decider.state.registry)
     const { cluster, founder, policy } = parts.cluster
     const network = parts.config.genesis.network
     this.#decider.take({ kind: 'create', network, cluster, founder, policy })
@@ -247,7 +251,11 @@ export class Authority {
       return this.closed(socket, close, why)
     }
     await done
-    if (this.#parts.clock.now() - this.#lookedAt >= DIRECTORY_RETRY_MS) this.deadlines()
+    if (this.#parts.clock.now() - this.#lookedAt < DIRECTORY_RETRY_MS) return
+    this.deadlines()
+    // RC3: if all nodes fall silent, their last log lengths must be written before this object hibernates.
+    if (this.#silence !== null) clearTimeout(this.#silence)
+    this.#silence = setTimeout(() => this.deadlines(), LIMITS.standbySilentMs + 2 * DIRECTORY_RETRY_MS)
   }
 
   /** Handles a socket that has closed or failed, or that the authority gives up. */
@@ -451,6 +459,12 @@ export class Authority {
         return message.t === 'mirror' ? this.#remote.mirrored(open, message) : this.#remote.asked(open, message)
       case 'here':
         return this.#entrance.here(message.question)
+      case 'getEvents':
+      case 'events': {
+        const answer = await this.#kept.answer(message)
+        if (!answer.ok) return this.#refusals.frame(open, answer)
+        return void (answer.value && this.#parts.sockets.send(id, answer.value))
+      }
       case 'getMasters':
         return void this.#sendMasters(id)
       default:

@@ -49,4 +49,5 @@ export const AUTHORITY_MIGRATIONS: readonly Migration[] = [
   { name: 'operators', statements: [ALERT_TABLE] },
   { name: 'identity', statements: [...TOKEN_TABLE, ATTEMPT_TABLE, ...NOTICE_TABLE] },
   { name: 'mirror', statements: [MIRROR_TABLE] },
+  { name: 'open logs', statements: ['ALTER TABLE acknowledged ADD COLUMN is_open INTEGER NOT NULL DEFAULT 1'] },
 ]

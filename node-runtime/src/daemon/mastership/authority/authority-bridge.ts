@@ -183,6 +183,8 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#next(() => this.#views.learn(state))
   }
 
+  onEvents: NonNullable<ControlLinkHandler['onEvents']> = () => undefined
+
   onMasters = (table: Jws): void => this.#next(() => this.#learnTable(table))
 
   onNotices = (notices: readonly Jws[]): void => this.#next(() => this.#ports.onNotices(notices))

@@ -258,6 +258,10 @@ class WebSocketControlLink implements ControlLink {
       case 'masters':
         handler.onMasters(frame.table)
         break
+      case 'events':
+      case 'wantEvents':
+        handler.onEvents?.(frame)
+        break
       case 'notices':
         handler.onNotices(frame.notices)
         break

@@ -1,6 +1,6 @@
 /** RG11: hash-chains the event log, so that a reader notices when an event that it has read is changed or removed. */
 import { encodeCanonical } from '../../../base/codec/cbor.ts'
-import type { Hash, UnixMs } from '../../../base/ids.ts'
+import type { Hash, Jws, UnixMs } from '../../../base/ids.ts'
 import type { HashFunction } from '../../../base/step.ts'
 
 export interface ChainedEvent {
@@ -13,6 +13,12 @@ export interface ChainedEvent {
   readonly previous: Hash
   /** Over `previous`, `seq`, `at` and `event`, in canonical CBOR. */
   readonly hash: Hash
+}
+
+/** Events in a row, as a node keeps them. `head` is the authority's `EventHead` for the last one, so that no node can invent events. */
+export interface EventPage {
+  readonly events: readonly ChainedEvent[]
+  readonly head: Jws
 }
 
 export const CHAIN_START = '0'.repeat(64) as Hash

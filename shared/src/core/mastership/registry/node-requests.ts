@@ -1,9 +1,10 @@
 /** What a node asks of its arbiter, and the inputs that the registry gets for it. */
 
-import type { Credential, Jws, NodeId, Token, Version } from '../../../base/ids.ts'
+import type { Credential, Hash, Jws, NodeId, Token, Version } from '../../../base/ids.ts'
 import type { RegistryMemory } from '../../../formats/registry-memory.ts'
 import type { OrderView } from '../../../formats/registry-view.ts'
 import type { OperatorToken } from '../../../formats/statements/types.ts'
+import type { EventPage } from './event-chain.ts'
 import type {
   MasterError,
   MastersTally,
@@ -59,6 +60,10 @@ export type ToAuthority =
   | { readonly t: 'results'; readonly report: Jws }
   /** Errors that a master has found in others (signed `Findings`, NW4). */
   | { readonly t: 'findings'; readonly findings: Jws }
+  /** RG11: the last event that this node keeps; 0 for none. Answered by `events` if the authority has later ones, or by `wantEvents` if it lacks this one. */
+  | { readonly t: 'getEvents'; readonly seq: number; readonly hash: Hash }
+  /** The answer to `wantEvents`. */
+  | { readonly t: 'events'; readonly page: EventPage }
   /** Asks for the master table (NW2). */
   | { readonly t: 'getMasters' }
   /**

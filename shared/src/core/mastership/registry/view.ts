@@ -53,9 +53,9 @@ export function grantOf(registry: FoundedRegistry, stored: StoredGrant): Grant {
   return { network: registry.network, cluster: registry.cluster, ...payload }
 }
 
-/** What the authority signs about the sync set (RG4). Null while the registry is frozen or being restored: the set may then be void (RG8). */
+/** What the authority signs about the sync set (RG4). Null from a freeze until the next grant: the set may be void, and no master has that token (RG8). */
 export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | null {
-  if (whyFrozen(registry) !== null) return null
+  if (whyFrozen(registry) !== null || registry.generation > registry.lastGrant.generation) return null
   const { network, cluster, generation, epoch, version, syncSet, reshape } = registry
   return { network, cluster, generation, epoch, version, syncSet, reshape }
 }

@@ -9,6 +9,7 @@ import { isUnheard } from '../../mastership/election/detection.ts'
 import type { KnownGrant } from '../../mastership/election/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { dropEarly, REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
+import { dropOwnActs } from '../heights/own-acts.ts'
 import { logTokens } from '../log/log-entries.ts'
 import { dropReleases, keepRecovered, logFetched, releaseDecided } from '../log/promotion.ts'
 import { followSyncSet } from '../log/recorded-reshape.ts'
@@ -108,6 +109,7 @@ export function endLeading(step: CurrentStep, token: Token, why: string): void {
   dropReleases(step)
   dropEarly(step, Number.POSITIVE_INFINITY)
   dropRecovery(step)
+  dropOwnActs(step)
   setTimer(step, 'repair', null)
   setTimer(step, 'heartbeatBlock', null)
   setTimer(step, 'guard', null)

@@ -33,7 +33,10 @@ export function repeatCopy(step: CurrentStep): void {
   const { peers, election } = step.state
   if (step.context.now - peers.copyToldAt < TELL_MS) return
   const { now } = step.context
-  setPeers(step, { copyToldAt: now, copies: new Map([...peers.copies].filter(([, { at }]) => now - at < FRESH_MS)) })
+  const kept = [...peers.copies].filter(
+    ([node, { at }]) => now - at < FRESH_MS || promisedNodes(step.state).includes(node),
+  )
+  setPeers(step, { copyToldAt: now, copies: new Map(kept) })
   const height = ownEnd(step.state)?.height ?? 0
   for (const [node, { linkUp, heartbeat }] of election.peers)
     if (linkUp && (heartbeat?.height ?? 0) < height) tellCopy(step, node)
@@ -73,19 +76,29 @@ export function awaitsCopy(state: NodeState, now: Instant): boolean {
 }
 
 /**
- * RG13: the nodes that have promised a restored registry, and have not told this one how far their copies reach. A promise travels through the control
+ * RG13: the nodes that have promised a restored registry, and have later blocks, or have not told this node how far their copies reach. A promise travels through the control
  * plane, and may be faster than the link. A node tells that before its first heartbeat. Once a block names the generation, no copy is later.
  */
 export function unheardPromises(state: NodeState): readonly NodeId[] {
-  const { view, peers, revoked, config } = state.election
-  if (view?.promised === undefined || namedToken(state).generation >= view.generation) return []
-  const isHeard = (node: NodeId) => peers.get(node)?.linkUp === true && peers.get(node)?.heartbeat != null
-  return view.promised.filter((node) => node !== config.node && !revoked.has(node) && !isHeard(node))
+  const { peers, revoked, config } = state.election
+  const isHeard = (node: NodeId) => {
+    const told = state.peers.copies.get(node)
+    return peers.get(node)?.heartbeat != null && (told === undefined || !isLater(state, told))
+  }
+  return promisedNodes(state).filter((node) => node !== config.node && !revoked.has(node) && !isHeard(node))
 }
 
-/** A founder with an empty disk and an empty registry looks like the first one. Only an operator lets it begin the chain again. */
+function promisedNodes(state: NodeState): readonly NodeId[] {
+  const { view } = state.election
+  return view?.promised && namedToken(state).generation < view.generation ? view.promised : []
+}
+
+/** Only an operator lets a master begin the chain again. After a restore, the master of the last block goes on: it has not stopped, or has waited at its restart. */
 export function withholdsFirstBlock(state: NodeState, now: Instant): boolean {
-  return (state.peers.inFolders !== null || state.peers.copies.size > 0) && beginsAnew(state) && awaitsCopy(state, now)
+  if (state.peers.inFolders === null && state.peers.copies.size === 0 && promisedNodes(state).length === 0) return false
+  const { cluster, node } = state.config.election
+  const isNew = state.chain.tokens.masterships.get(cluster)?.node !== node
+  return beginsAnew(state) && (awaitsCopy(state, now) || (isNew && unheardPromises(state).length > 0))
 }
 
 /** A master that has not recovered, and whose last block, if it has one, is from a copy or from before a restore of its registry. */

@@ -10,7 +10,6 @@ import { allProposals } from '../../chain/consensus/proposal-book.ts'
 import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import type { CommitCertificate } from '../../chain/types.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
-import { isWitness } from '../recovery/ending.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { mastershipOfToken } from './screen.ts'
 
@@ -20,7 +19,7 @@ interface SeenActs {
 }
 
 /** Only the holder of its cluster's highest grant answers, whether it leads or is a returning master itself. */
-export function tellActs(step: CurrentStep, from: NodeId, height: number): void {
+export function tellActs(step: CurrentStep, from: NodeId, height: number, isWitness: boolean): void {
   const { config } = step.state
   const { masterships, links } = step.state.peers
   const cluster = links.get(from)
@@ -38,7 +37,7 @@ export function tellActs(step: CurrentStep, from: NodeId, height: number): void 
     height: tipHeight(step.state),
     credentials: [...credentials].slice(0, LIMITS.actsShown),
     ...seen,
-    ...(!isWitness(step.state) && { isUnsure: true }),
+    ...(!isWitness && { isUnsure: true }),
   })
 }
 

@@ -2,6 +2,7 @@
 
 import { type ClusterId, compareTokens, type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
+import { cannotHoldSince, holdsBarrier } from '../../mastership/guard/held.ts'
 import type { RecoveredBy } from '../../mastership/registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
 import { hasAnswers } from '../peers/act-questions.ts'
@@ -84,10 +85,23 @@ function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
 /** Whether the cluster may end a recovery with some logs missing. A signer that cannot fence (SG9) leaves that to its operator, unless no other member has its votes. */
 export function mayFallBack(state: NodeState): boolean {
   const { config } = state
-  const mark = lastClean(state)
-  if (mark?.needsAll || (mark?.needsWitnesses && !hasWitnesses(state))) return false
+  if (lacksEvidence(state)) return false
   if (config.signs === true && !neverSignsAlone(state) && membersNow(state).length > 1) return false
   return policyIn(config, config.election.cluster)?.recovery === 'automatic'
+}
+
+/**
+ * Whether nothing could show that the logs at hand are behind. Other members can, by the votes that they hold. Without them, the arbiter must have heard
+ * one of these logs to its end. The votes of a signer do not depend on this recovery (SG10).
+ */
+export function lacksEvidence(state: NodeState): boolean {
+  const mark = lastClean(state)
+  if (mark === null || mark.needsAll || hasWitnesses(state)) return mark?.needsAll === true
+  const isHeard = ({ from }: TransferMark) => mark.syncSet.includes(from) && !mark.unheard?.includes(from)
+  return (
+    mark.needsWitnesses === true ||
+    (mark.unheard !== undefined && state.config.signs !== true && !logsRead(state, mark).some(isHeard))
+  )
 }
 
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */
@@ -107,7 +121,9 @@ export function hasWitnesses(state: NodeState): boolean {
  * would otherwise confirm each other. An operator's order replaces what this cluster has promised, not what it has seen.
  */
 export function isWitness(state: NodeState): boolean {
-  if (!isLeading(state) || isOverruled(state)) return false
+  // A master that cannot hold an entry may have been replaced.
+  const holds = holdsBarrier(state.guard) && cannotHoldSince(state.guard) == null
+  if (!isLeading(state) || !holds || isOverruled(state) || unheardPromises(state).length > 0) return false
   const mark = lastClean(state)
   return state.recovery === null || (heldLog(state) !== null && !mark?.needsAll && !mark?.needsWitnesses)
 }

@@ -19,7 +19,8 @@ import { knownNodes, type NodeState } from '../state.ts'
 export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority, { t: 'shown' }> {
   const { config, peers, election, log, restart } = state
   const known = peers.masterships.get(config.election.cluster)
-  const mayHaveForgotten = log.resync !== null && !log.isDiskIntact && restart.phase.kind === 'asking'
+  const lacksLog = log.resync !== null && !log.isDiskIntact
+  const mayHaveForgotten = lacksLog && restart.phase.kind === 'asking'
   const own = mayHaveForgotten || doubtsOwnGrant(state) ? undefined : known
   const reshape = own && log.reshape && sameToken(log.reshape.reshape, own) ? log.reshape.statement : null
   const nodes = [...new Set(knownNodes(state))]
@@ -31,6 +32,8 @@ export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority
     recovered: log.recovered,
     view: restart.view ?? null,
     hearsay: own === undefined ? known?.credential : undefined,
+    lacksLog,
+    pending: own && log.required && sameToken(log.required.token, own) ? log.required.pending : [],
     hasWitnesses: hasWitnesses(state),
     isStored,
   }

@@ -2,6 +2,7 @@
 
 import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import type { Credential, Hash, Jws } from '@baton/shared/base/ids'
+import { whyFrozen } from '@baton/shared/core/mastership/registry/eligibility/freeze'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { grantOf, recordedSyncSet, recordOf, viewOf } from '@baton/shared/core/mastership/registry/view'
 import type { Offer } from '@baton/shared/formats/registry-memory'
@@ -51,10 +52,10 @@ export class Credentials {
   async #statements(registry: FoundedRegistry): Promise<Signed> {
     if (this.#recorded?.registry === registry) return this.#recorded.signed
     // The authority does not sign decisions of arbiter nodes.
-    const syncSet = this.#mirror === null ? recordedSyncSet(registry) : null
-    if (syncSet === null) return { recorded: null }
+    if (this.#mirror !== null || whyFrozen(registry) !== null) return { recorded: null }
+    const syncSet = recordedSyncSet(registry)
     const [recorded, record] = await Promise.all([
-      signStatement('syncSet', syncSet, this.#authority.privateKey, this.#genesis),
+      syncSet && signStatement('syncSet', syncSet, this.#authority.privateKey, this.#genesis),
       signStatement('record', recordOf(registry), this.#authority.privateKey, this.#genesis),
     ])
     this.#recorded = { registry, signed: { recorded, record } }

@@ -59,15 +59,16 @@ const WRITERS: Writers = {
       version,
       statement,
     ),
-  acknowledged: (sql, { node, acknowledged: { token, durableIndex } }) =>
+  acknowledged: (sql, { node, acknowledged: { token, durableIndex, isOpen } }) =>
     sql.run(
-      `INSERT INTO acknowledged (node, generation, epoch, durable_index) VALUES (?, ?, ?, ?)
+      `INSERT INTO acknowledged (node, generation, epoch, durable_index, is_open) VALUES (?, ?, ?, ?, ?)
        ON CONFLICT (node) DO UPDATE SET generation = excluded.generation, epoch = excluded.epoch,
-         durable_index = excluded.durable_index`,
+         durable_index = excluded.durable_index, is_open = excluded.is_open`,
       node,
       token.generation,
       token.epoch,
       durableIndex,
+      isOpen ? 1 : 0,
     ),
   confirmed: (sql, { node, token, at }) =>
     sql.run(
@@ -143,14 +144,15 @@ function loadNodes(sql: Sql): ReadonlyMap<NodeId, RegisteredNode> {
 }
 
 function loadAcknowledged(sql: Sql): ReadonlyMap<NodeId, Acknowledged> {
-  type Row = { node: string; generation: number; epoch: number; durable_index: number }
-  const rows = sql.all<Row>('SELECT node, generation, epoch, durable_index FROM acknowledged')
+  type Row = { node: string; generation: number; epoch: number; durable_index: number; is_open: number }
+  const rows = sql.all<Row>('SELECT node, generation, epoch, durable_index, is_open FROM acknowledged')
   return new Map(
-    rows.map(({ node, generation, epoch, durable_index }) => [
+    rows.map(({ node, generation, epoch, durable_index, is_open }) => [
       node as NodeId,
       {
         token: { generation: generation as Generation, epoch: epoch as Epoch },
         durableIndex: durable_index as LogIndex,
+        ...(is_open === 1 && { isOpen: true as const }),
       },
     ]),
   )

@@ -45,7 +45,11 @@ export function acknowledgedAfterGrant(
   for (const node of nodes.keys()) {
     const known = newestOf(acknowledged.get(node), reports.get(node)?.acknowledged)
     if (known === undefined) continue
-    after.set(node, { token, durableIndex: Math.min(known.durableIndex, logOfMaster) as LogIndex })
+    after.set(node, {
+      ...acknowledged.get(node),
+      token,
+      durableIndex: Math.min(known.durableIndex, logOfMaster) as LogIndex,
+    })
   }
   return after
 }

@@ -2,11 +2,12 @@
 
 import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
 import { faultsTolerated } from '../../../../base/quorum.ts'
+import type { LastClean } from '../../../../formats/registry-view.ts'
 import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { type FoundedRegistry, grantedToken, type Hearing, type Recovery } from '../types.ts'
 import { electableStandbys, electionRefusal, hasWholeLog, logIsShort, refusal } from './electable.ts'
-import { permissionsInForce } from './permissions.ts'
+import { permissionsInForce, unfenced } from './permissions.ts'
 
 /** The node that would recover. `whole`: its log still has everything that it acknowledged. */
 export interface Claimant {
@@ -24,14 +25,13 @@ export function recoveryRefusal(
   claimant: Claimant | null = null,
 ): Refusal | null {
   const own = ownRefusal(registry, hearing, context, claimant)
-  const off = permissionsInForce(registry, hearing, context).fenced?.nodes
-  const isFenced = claimant?.fences || (off && couldLead(registry, hearing).every((node) => off.includes(node)))
-  return own ?? (isFenced ? null : foreignRefusal(registry, hearing, context.now))
-}
-
-/** The nodes of the sync set that are not known to have lost their logs. */
-function couldLead({ syncSet }: FoundedRegistry, hearing: Hearing): readonly NodeId[] {
-  return syncSet.filter((node) => !logIsShort(hearing, node))
+  if (own !== null || claimant?.fences === true) return own
+  // An operator's fence stands in for the reports of other clusters, unless they have votes that contradict it.
+  const isFenced = permissionsInForce(registry, hearing, context).fenced?.nodes !== undefined
+  const heard = hearing.foreignSilence
+  const hearsVotes =
+    heard !== null && heard.reporters > 0 && heard.silentForMs + context.now - heard.at < registry.policy.recoverAfterMs
+  return isFenced && !hearsVotes ? null : foreignRefusal(registry, hearing, context.now)
 }
 
 /** The conditions of a recovery that do not depend on other clusters. */
@@ -44,7 +44,7 @@ export function ownRefusal(
   const { recoverAfterMs } = registry.policy
   if (registry.policy.recovery === 'operator' && permissionsInForce(registry, hearing, context).fenced === null) {
     return notYet(
-      `an operator must first run baton fence ${couldLead(registry, hearing).join(' ') || `for the lost hosts, or baton recovery continue ${registry.cluster}`}`,
+      `an operator must first run baton fence ${unfenced(registry, hearing, context).join(' ') || `for the lost hosts, or baton recovery continue ${registry.cluster}`}`,
     )
   }
   const ageMs = context.now - hearing.startedAt
@@ -59,7 +59,12 @@ export function ownRefusal(
  * believed. It must still be read, because a log that has everything looks the same if its node died right after a truncation.
  */
 export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Recovery {
-  const clean = registry.recovery?.lastClean ?? { token: grantedToken(registry), syncSet: registry.syncSet }
+  const unheard = registry.syncSet.filter((node) => {
+    const report = hearing.reports.get(node)
+    return report ? report.isUnheard : registry.acknowledged.get(node)?.isOpen
+  })
+  const begun = { token: grantedToken(registry), syncSet: registry.syncSet, ...(unheard.length > 0 && { unheard }) }
+  const clean: LastClean = registry.recovery?.lastClean ?? begun
   const short = clean.syncSet.filter((node) => {
     return node === claim.node ? !hasWholeLog(registry, hearing, claim) : logIsShort(hearing, node)
   })

@@ -30,7 +30,11 @@ export function bestOf(registry: Created, restore: Restore): Best | null {
     syncSet = reshape.syncSet
     version = (reshape.version + 1) as Version
   }
-  const lost = [...new Set([...syncSet, ...restore.shown.keys()])].filter((node) => !proves(restore.shown.get(node)))
+  const pending = restore.shown.get(grant.node)?.memory?.pending ?? []
+  const lost = [...new Set([...syncSet, ...pending, ...restore.shown.keys()])].filter((node) => {
+    const one = restore.shown.get(node)
+    return !proves(one) || (syncSet.includes(node) && one?.memory?.lacksLog)
+  })
   const rival = grants.find(
     (one) => compareTokens(one, grant) >= 0 && (one.node !== grant.node || one.nonce !== grant.nonce),
   )

@@ -7,6 +7,7 @@ import { refusal } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
 import { pauseAt, pauseId } from '../eligibility/pause.ts'
+import { fencedNodes } from '../eligibility/permissions.ts'
 import { awaiting } from '../eligibility/restore-best.ts'
 import { askSwitchover } from '../grants/switchover.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
@@ -29,13 +30,18 @@ export const RESTORING: { readonly [Name in 'freeze' | 'fence']: Cell<Created, N
     if (registry.frozen !== null) return { ruling: 'repeat', why: 'the registry is already frozen' }
     return change(registry, 'frozen', { frozen: `${by}: ${why}`, restore: null })
   },
-  fence: (state, { nodes }, { by, why }, { now, wallClock: at }) => {
+  fence: (state, { nodes }, { by, why }, context) => {
     const { registry } = state
-    if (registry.status === 'unfounded' || whyFrozen(registry) !== null) return restoreWithout(state, nodes, now)
+    if (registry.status === 'unfounded' || whyFrozen(registry) !== null)
+      return restoreWithout(state, nodes, context.now)
     const unknown = nodes.find((node) => !registry.nodes.has(node))
     if (unknown !== undefined) return refuse('UNKNOWN_NODE', `${unknown} has never registered`)
     const promised = registry.promised && { promised: registry.promised.filter((node) => !nodes.includes(node)) }
-    return change(registry, 'fencing-confirmed', { fenced: { by, why, at, nodes }, ...promised })
+    const all = [...new Set([...fencedNodes(registry, state.hearing, context), ...nodes])]
+    return change(registry, 'fencing-confirmed', {
+      fenced: { by, why, at: context.wallClock, nodes: all },
+      ...promised,
+    })
   },
 }
 

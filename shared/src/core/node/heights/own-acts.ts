@@ -1,29 +1,31 @@
 /**
- * RC4: after an operator has ended a recovery, the log may lack acts that other members hold. So before each height, until a block names this cluster's
+ * RC4, RG13: after an operator has ended a recovery, and after a restore, the log may lack acts that other members hold. So before each height, until a block names this cluster's
  * master, it asks them, and writes those acts into its log.
  */
 
 import type { Height, Round } from '../../../base/ids.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import type { ActContent } from '../../chain/consensus/resume.ts'
-import { type CurrentStep, setPeers } from '../current-step.ts'
+import { type CurrentStep, setHeights } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { logBody } from '../log/log-entries.ts'
 import { writeEntry } from '../log/run-guard.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
+import { namedToken } from '../peers/later-copies.ts'
+import { bindingActs, described } from '../recovery/binding-acts.ts'
+import { isOverruled } from '../recovery/ending.ts'
 import { isVoter } from '../voters.ts'
-import { bindingActs, described } from './binding-acts.ts'
-import { isOverruled } from './ending.ts'
 
 /** False while the height must wait for answers. Without a quorum of them, it could not be decided anyway. */
 export function adoptOwnActs(step: CurrentStep, height: Height): boolean {
   const { state, context } = step
-  const known = state.peers.ownActs
-  if (known !== null) setPeers(step, { ownActs: null })
-  if (state.recovery !== null || !isOverruled(state) || !isVoter(state)) return true
+  const known = state.heights.ownActs
+  dropOwnActs(step)
+  const isRestored = state.guard.token.generation > namedToken(state).generation
+  if (state.recovery !== null || !(isRestored || isOverruled(state)) || !isVoter(state)) return true
   const answers = known?.height === height ? known : noWitnesses(context.now)
   if (!hasAnswers(state, context.now, answers)) {
-    setPeers(step, { ownActs: { ...askForActs(step, answers), height } })
+    setHeights(step, { ownActs: { ...askForActs(step, answers), height } })
     return false
   }
   // The last round first, so that no nil prevote takes the place of an act that was seen.
@@ -32,9 +34,13 @@ export function adoptOwnActs(step: CurrentStep, height: Height): boolean {
   return true
 }
 
+export function dropOwnActs(step: CurrentStep): void {
+  if (step.state.heights.ownActs !== null) setHeights(step, { ownActs: null })
+}
+
 export function hearOwnActs(step: CurrentStep, input: Extract<NodeInput, { kind: 'acts' }>): void {
-  const known = step.state.peers.ownActs
-  if (known !== null) setPeers(step, { ownActs: { ...known, ...hearActs(step.state, known, input) } })
+  const known = step.state.heights.ownActs
+  if (known !== null) setHeights(step, { ownActs: { ...known, ...hearActs(step.state, known, input) } })
 }
 
 /** GU7: an act needs its block. If that is not at hand, the cluster leaves the round by a nil prevote in the next one, and so signs nothing in it. */

@@ -1,13 +1,13 @@
-/** `baton fence` and `baton restore freeze`. */
+/** `baton fence` (RG6, RG13). */
 
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import { connected } from '../operator-connection.ts'
 import type { OperationOptions } from './commands.ts'
 import { lookUntil } from './look-until.ts'
-import { connectAndPerform, perform } from './perform.ts'
+import { perform } from './perform.ts'
 
-/** RG6, RG13. A host that has just gone off still counts as heard, so the command waits for its silence. */
+/** A host that has just gone off still counts as heard, so the command waits for its silence. */
 export async function fence(nodes: readonly string[], options: OperationOptions): Promise<void> {
   await connected({ node: nodes[0]! }, options, async ({ client, operator: { cluster } }) => {
     let running: string | undefined
@@ -26,10 +26,4 @@ export async function fence(nodes: readonly string[], options: OperationOptions)
     const danger = `You state that no process of ${nodes.join(', ')} runs. If one does, it may contradict the votes of ${cluster}.`
     await perform(client, { name: 'fence', cluster, fields: { nodes }, danger }, options)
   })
-}
-
-/** RG8. */
-export async function freeze(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `The registry of ${cluster} will be frozen: the master continues, but no other node can take over until every node has answered.`
-  await connectAndPerform(options, { name: 'freeze', cluster, danger })
 }

@@ -69,7 +69,7 @@ function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies }: In
 /** RG13: a registry that waits for a lost disk is restored with what its nodes have. That gives up nothing yet. False: a dry run ends here. */
 async function restoreFirst(client: AuthorityClient, cluster: string, options: OperationOptions): Promise<boolean> {
   if ((await client.status(cluster)).nextGeneration === undefined) return true
-  const danger = `The registry of ${cluster} will be restored without the lost disks. ${cluster} then does not vote until it has recovered.`
+  const danger = `The registry of ${cluster} will be restored without the lost disks. A master that still votes then stops, until you have also agreed to the next question.`
   if ((await perform(client, { name: 'fence', cluster, fields: { nodes: [] }, danger }, options)) === null) return false
   const restored = await lookUntil(GRANT_WITHIN_MS, async () => {
     const { state } = await client.status(cluster)
