@@ -36,6 +36,10 @@ export const lastCleanSchema = z.object({
   token: id.token,
   syncSet: id.nodeIds,
   short: id.nodeIds.optional(),
+  lengths: z
+    .array(z.tuple([id.nodeId, id.count]))
+    .max(LIMITS.nodesPerCluster)
+    .optional(),
   unheard: id.nodeIds.optional(),
   needsAll: z.boolean().optional(),
   needsWitnesses: z.boolean().optional(),

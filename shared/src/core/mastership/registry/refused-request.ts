@@ -31,7 +31,7 @@ export function refuse(state: RegistryState, input: Request, refusal: Refusal): 
 /** Refuses a request to a cluster that has no master yet. */
 export function refuseRequest(state: RegistryState, input: Request): RegistryStep {
   const absent = state.registry.status === 'absent'
-  const why = absent ? 'the cluster was never created' : 'the founder has not registered yet'
+  const why = absent ? 'the cluster was never created' : 'the registry has no master'
   return refuse(state, input, { code: absent ? 'UNKNOWN_CLUSTER' : 'NOT_ELECTABLE', why, retryAfterMs: null })
 }
 

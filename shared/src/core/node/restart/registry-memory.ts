@@ -9,7 +9,7 @@ import type { ToAuthority } from '../../mastership/registry/node-requests.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import { doubtsOwnGrant } from '../log/recorded-reshape.ts'
 import { hasWitnesses } from '../recovery/ending.ts'
-import { knownNodes, type NodeState } from '../state.ts'
+import { isCurrent, knownNodes, type NodeState } from '../state.ts'
 
 /**
  * The highest grant of this cluster, and the newest recorded reshape if it was made under that grant. The grant is only hearsay:
@@ -34,6 +34,7 @@ export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority
     hearsay: own === undefined ? known?.credential : undefined,
     lacksLog,
     pending: own && log.required && sameToken(log.required.token, own) ? log.required.pending : [],
+    isCurrent: isCurrent(state),
     hasWitnesses: hasWitnesses(state),
     isStored,
   }

@@ -21,7 +21,7 @@ export function statusOf(
 }
 
 export function heardNode({ hearing }: RegistryState, { node, site }: RegisteredNode, now: Instant): HeardNode {
-  const report = hearing.reports.get(node)
-  const reportAgeMs = report === undefined ? null : now - report.at
+  const times = [hearing.reports.get(node)?.at, hearing.reportedAt?.get(node)].filter((at) => at !== undefined)
+  const reportAgeMs = times.length === 0 ? null : now - Math.max(...times)
   return { node, site, session: hearing.sessions.get(node)?.state ?? 'none', reportAgeMs }
 }

@@ -6,6 +6,7 @@ import type { LastClean } from '../../../../formats/registry-view.ts'
 import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { type FoundedRegistry, grantedToken, type Hearing, type Recovery } from '../types.ts'
+import { newestOf } from './acknowledged.ts'
 import { electableStandbys, electionRefusal, hasWholeLog, logIsShort, refusal } from './electable.ts'
 import { permissionsInForce, unfenced } from './permissions.ts'
 
@@ -63,7 +64,14 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
     const report = hearing.reports.get(node)
     return report ? report.isUnheard : registry.acknowledged.get(node)?.isOpen
   })
-  const begun = { token: grantedToken(registry), syncSet: registry.syncSet, ...(unheard.length > 0 && { unheard }) }
+  const lengths = registry.syncSet.flatMap((node) => {
+    const seen = newestOf(registry.acknowledged.get(node), hearing.reports.get(node)?.acknowledged)
+    return node !== claim.node && seen && sameToken(seen.token, registry.lastGrant)
+      ? [[node, seen.durableIndex] as const]
+      : []
+  })
+  const known = { ...(lengths.length > 0 && { lengths }), ...(unheard.length > 0 && { unheard }) }
+  const begun = { token: grantedToken(registry), syncSet: registry.syncSet, ...known }
   const clean: LastClean = registry.recovery?.lastClean ?? begun
   const short = clean.syncSet.filter((node) => {
     return node === claim.node ? !hasWholeLog(registry, hearing, claim) : logIsShort(hearing, node)

@@ -30,8 +30,10 @@ export function bestOf(registry: Created, restore: Restore): Best | null {
     syncSet = reshape.syncSet
     version = (reshape.version + 1) as Version
   }
-  const pending = restore.shown.get(grant.node)?.memory?.pending ?? []
-  const lost = [...new Set([...syncSet, ...pending, ...restore.shown.keys()])].filter((node) => {
+  // A fenced node outside the sync set has not taken over, unless it was being added, or a disk of the sync set has forgotten that.
+  const remembers = syncSet.every((node) => restore.shown.get(node)?.memory?.isCurrent)
+  const outside = remembers ? (restore.shown.get(grant.node)?.memory?.pending ?? []) : (restore.fenced ?? [])
+  const lost = [...new Set([...syncSet, ...outside, ...restore.shown.keys()])].filter((node) => {
     const one = restore.shown.get(node)
     return !proves(one) || (syncSet.includes(node) && one?.memory?.lacksLog)
   })

@@ -57,7 +57,7 @@ function restoreWithout(
   const missing = away.filter((node) => !fenced.includes(node) && !present.includes(node))
   if (missing.length > 0)
     return refuse(
-      'NOT_ELECTABLE',
+      'CLUSTER_FROZEN',
       `the registry cannot be restored yet. ${awaiting([...fenced.filter((node) => away.includes(node)), ...missing])}`,
     )
   const registry = offering(state, fenced)

@@ -16,7 +16,7 @@ export function adopt(registry: Created, restore: Restore, best: Best): FoundedR
   const founded = registry.status === 'founded' ? registry : null
   const own = founded && { ...recordOf(founded), seen: founded.ordersSeen }
   const records = recordsIn(registry, restore, grant.node)
-  const lastClean = markOf(best, own === null ? records : [...records, own], restore.fenced !== undefined)
+  const lastClean = markOf(best, own === null ? records : [...records, own], restore)
   const { network: _, cluster: __, ...signed } = grant as Grant
   const { certificate } = registry.nodes.get(grant.node)!
   return {
@@ -48,14 +48,14 @@ function recordsIn({ network, cluster }: Created, { shown }: Restore, master: No
 
 /**
  * The mark is that of the grant, unless a record has ended it. Each lost disk joins it as a log that is missing, and so do those of earlier restores:
- * a node that has re-synced since shows a grant again, but what its disk had is still gone.
+ * a node that has re-synced since shows a grant again, but what its disk had is still gone. The sync set may then be out of date too, so the logs of all other nodes are read.
  *
  * No record has to be the newest for this, so two registries that have used the same versions cannot mislead it.
  */
 function markOf(
   { grant, syncSet, lost, conflict }: Best,
   records: readonly RegistryRecord[],
-  isFenced: boolean,
+  { shown, fenced }: Restore,
 ): LastClean | null {
   const token = { generation: grant.generation, epoch: grant.epoch }
   const marks = records.flatMap(({ granted, lastClean }) => (sameToken(granted, grant) ? [lastClean] : []))
@@ -73,10 +73,12 @@ function markOf(
   const isBelieved = (node: NodeId) =>
     conflict === null && !lost.includes(node) && earlier.every((mark) => mark.syncSet.includes(node))
   const believed = base.syncSet.filter(isBelieved)
-  const logs = new Set([base, ...earlier].flatMap((mark) => [...mark.syncSet, ...(mark.short ?? [])]).concat(lost))
+  const logs = new Set(
+    [base, ...earlier].flatMap((mark) => [...mark.syncSet, ...(mark.short ?? [])]).concat(lost, ...shown.keys()),
+  )
   const short = [...logs].filter((node) => !believed.includes(node)).slice(0, LIMITS.nodesPerCluster)
-  const needsAll = (isFenced && lost.length > 0) || [base, ...earlier].some((mark) => mark.needsAll)
-  return { token: base.token, syncSet: believed, short, ...(needsAll ? { needsAll } : { needsWitnesses: true }) }
+  const needsAll = (fenced !== undefined && lost.length > 0) || [base, ...earlier].some((mark) => mark.needsAll)
+  return { ...base, syncSet: believed, short, ...(needsAll ? { needsAll } : { needsWitnesses: true }) }
 }
 
 function logsOf({ token, syncSet, short = [], needsAll = false, needsWitnesses = false }: LastClean) {
