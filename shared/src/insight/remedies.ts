@@ -62,6 +62,11 @@ export function waits(place: InCluster): Remedy {
 }
 
 export function findMaster(scene: Scene<InCluster>): Remedy {
+  const { cluster, nodes } = scene
+  const down = nodes.filter(({ up }) => !up)
+  // RG2: a founder without blocks waits for the other first nodes.
+  if (down.length > 0 && cluster.arbiters === null && nodes.some(({ up, height }) => up && height === 0))
+    return ofObstacle(scene, scene.now) ?? reviveFirst(down, explain(scene))
   return ofObstacle(scene, scene.now) ?? remedy([act('start', [])], [act('fix-network', names(scene.nodes))])
 }
 

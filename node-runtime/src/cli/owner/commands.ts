@@ -2,6 +2,7 @@
 
 import { type Command, Option, type OptionValues } from 'commander'
 import { URL_HELP } from '../../client/node-urls.ts'
+import { GIVE_UP } from '../give-up.ts'
 import { proposing } from '../members/commands.ts'
 import {
   collect,
@@ -84,6 +85,7 @@ function addNode(program: Command) {
     .option('--key <key>', 'public key of the node (default: the one that the control plane lists)')
     .option('--certificate <file>', 'certificate of the node, in place of its public key')
     .option('--join-token <id>', 'id of a join token, instead of a node')
+    .option(...GIVE_UP)
   revoke.action(lazy(async () => (await import('./node-revoke.ts')).nodeRevoke))
   const replaceKey = announcing(node.command('replace-key'), 'the change')
     .description('give an arbiter node a new key, after its disk or key was lost or stolen')

@@ -40,12 +40,16 @@ export async function nodesAt(
   return registryReader(options.authorityUrl, genesis, options).allNodes(cluster).catch(nullFor('UNAUTHENTICATED'))
 }
 
-/** @param name of the notice, for the printed message */
+/**
+ * @param name of the notice, for the printed message
+ * @param listed RG14: the address may lead to a spare, to which no node is connected
+ */
 export async function sayAsOwner(
   genesis: Genesis,
   { kind, payload }: Said,
   name: string,
   options: NoticeOptions,
+  listed: ListedNodes | null = null,
 ): Promise<void> {
   const { authorityUrl, url, out, json } = options
   const statement = await signAsOwner(genesis, kind, payload, await ownerSigner(options), options.ownerChanges)
@@ -54,9 +58,15 @@ export async function sayAsOwner(
   const sent = authorityUrl !== undefined || url !== undefined
   if (authorityUrl !== undefined) await new IdentityClient(authorityUrl, genesis.network).notice(statement)
   if (url !== undefined) await withSource(genesis, { url }, (node) => node.notice(statement))
-  if (json) printJson({ ...payload, sent, file })
+  const nodes = listed?.nodes.filter(({ revoked }) => !revoked)
+  const reached = nodes?.filter(({ session }) => session === 'open').length
+  if (json) printJson({ ...payload, sent, file, reached })
   else {
     const done = [...(sent ? ['sent'] : []), ...(file === null ? [] : [`written to ${file}`])]
     print(`${name} ${done.join(' and ')}`)
+    if (nodes !== undefined)
+      print(
+        `The control plane has a session with ${reached} of its ${nodes.length} nodes. These get it now, and other nodes when they next reach it.`,
+      )
   }
 }

@@ -3,17 +3,20 @@
 import { randomBytes } from 'node:crypto'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import type { Span } from '@baton/shared/core/chain/retention/inventory'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import type { Revocation } from '@baton/shared/formats/statements/types'
+import type { ListedNode } from '../../../setup/identity/identity-client.ts'
 import { loadGenesis } from '../../genesis-option.ts'
 import type { NoticeOptions } from '../commands.ts'
 import { mayEnd } from './final.ts'
+import { requireOtherCopies } from './last-copy.ts'
 import { checkNoticeOptions, nodesAt, sayAsOwner } from './owner-notice.ts'
 import { whatEnds } from './what-ends.ts'
 
 /** @throws BatonError */
 export async function revoke(
-  options: NoticeOptions,
+  options: NoticeOptions & { readonly giveUp?: Span },
   subjectOf: (genesis: Genesis) => Promise<Revocation['subject']>,
 ): Promise<void> {
   checkNoticeOptions(options)
@@ -26,10 +29,14 @@ export async function revoke(
     reason: options.reason,
     at: Date.now() as UnixMs,
   }
+  const { subject } = payload
+  const listed = await nodesAt(options, genesis, payload.cluster)
+  const isGoing = ({ key, joinToken }: ListedNode) =>
+    subject.kind === 'node' ? key === subject.key : subject.kind === 'token' && joinToken === subject.token
+  await requireOtherCopies(genesis, listed?.nodes ?? [], isGoing, options.giveUp)
   const may = await mayEnd(options, async () => {
-    const listed = await nodesAt(options, genesis, payload.cluster)
     return { cluster: payload.cluster, ends: whatEnds({ kind: 'revocation', payload }, listed) }
   })
   if (!may) return
-  await sayAsOwner(genesis, { kind: 'revocation', payload }, `revocation ${payload.id}`, options)
+  await sayAsOwner(genesis, { kind: 'revocation', payload }, `revocation ${payload.id}`, options, listed)
 }
