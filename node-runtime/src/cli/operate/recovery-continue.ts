@@ -88,9 +88,9 @@ async function restoreFirst(client: AuthorityClient, cluster: string, options: O
 /** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
 async function nextStep(client: AuthorityClient, cluster: string) {
   const inventory = await inventoryOf(client, cluster)
-  const { state, heard, alive } = await listen(client, cluster)
+  const { state, heard, alive, shortLogs } = await listen(client, cluster)
   let operation: Operation | null = null
-  const heir = alive === undefined ? heirIn(state, heard, inventory.tips) : null
+  const heir = alive === undefined ? heirIn(state, heard, inventory.tips, shortLogs) : null
   if (heir !== null) operation = { name: 'allow-data-loss', cluster, fields: { node: heir } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }
   return { state, operation, alive, heir, inventory }
@@ -110,7 +110,7 @@ async function listen(client: AuthorityClient, cluster: string) {
     ]
     // A restored node runs, but cannot lead with its incomplete log.
     const alive = running.find((node) => !shortLogs.includes(node))
-    return alive !== undefined || listenedMs >= LIMITS.lostAfterMs ? { state, heard, alive } : null
+    return alive !== undefined || listenedMs >= LIMITS.lostAfterMs ? { state, heard, alive, shortLogs } : null
   })
   if (found !== null) return found
   const why = `the arbiter of ${cluster} starts again and again, so it cannot tell whether nodes are lost: nothing was done`
@@ -181,10 +181,14 @@ export function heirIn(
   { cluster, master, members, bars }: RegistryView,
   heard: ToldStatus['heard'],
   tips: readonly Tip[],
+  shortLogs: readonly NodeId[] = [],
 ): NodeId {
-  const able = members.filter(
+  const electable = members.filter(
     ({ node, noFailover }) => !noFailover && !bars.includes(node) && isHeard(heard, node, LIMITS.standbySilentMs),
   )
+  // A node without its log does not claim beside one that has it.
+  const whole = electable.filter(({ node }) => !shortLogs.includes(node))
+  const able = whole.length > 0 ? whole : electable
   const heightOf = ({ node }: { node: NodeId }) => tips.find((tip) => tip.node === node)?.height ?? -Infinity
   const top = Math.max(...able.map(heightOf))
   const best = successors(able, members.find(({ node }) => node === master)?.site).find(

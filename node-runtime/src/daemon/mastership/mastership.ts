@@ -97,7 +97,7 @@ export function openMastership(
             config,
             identity,
             () => membership.certificate,
-            () => ({ instance: twins.instance(), shown: shownBy(state()) }),
+            () => ({ instance: twins.instance(), state: state() }),
           ),
           clock,
           handler: bridge,

@@ -2,7 +2,8 @@
 
 import type { Jws } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { shownBy } from '@baton/shared/core/node/restart/registry-memory'
+import { knowsGrant } from '@baton/shared/core/node/restart/registry-memory'
+import type { NodeState } from '@baton/shared/core/node/state'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { takeFirstStart } from '../../../setup/first-start.ts'
@@ -17,7 +18,7 @@ export function sessionIdentity(
   config: NodeConfig,
   identity: NodeIdentity,
   certificate: () => Jws,
-  current: () => { readonly instance: ProcessInstance; readonly shown: ReturnType<typeof shownBy> },
+  current: () => { readonly instance: ProcessInstance; readonly state: NodeState },
 ): SessionIdentity {
   const { genesis, cluster, node, advertise, priority, noFailover } = config
   const addresses = { peerAddress: advertise.peer, apiAddress: advertise.api }
@@ -31,8 +32,8 @@ export function sessionIdentity(
     },
     privateKey: identity.keys.privateKey,
     get proof() {
-      const { instance, shown } = current()
-      const hasGrant = shown.credential !== null || shown.memory.hearsay !== undefined
+      const { instance, state } = current()
+      const hasGrant = knowsGrant(state)
       return {
         network: genesis.network,
         cluster,
@@ -46,7 +47,7 @@ export function sessionIdentity(
       }
     },
     get record() {
-      return current().shown.memory.view?.record
+      return current().state.restart.view?.record
     },
   }
 }

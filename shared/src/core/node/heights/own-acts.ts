@@ -38,9 +38,11 @@ export function dropOwnActs(step: CurrentStep): void {
   if (step.state.heights.ownActs !== null) setHeights(step, { ownActs: null })
 }
 
+/** Without an operator's order, a member that has forgotten something is asked again: it cannot vote yet, and may still find later blocks. */
 export function hearOwnActs(step: CurrentStep, input: Extract<NodeInput, { kind: 'acts' }>): void {
   const known = step.state.heights.ownActs
-  if (known !== null) setHeights(step, { ownActs: { ...known, ...hearActs(step.state, known, input) } })
+  if (known !== null && (input.doubt !== 'unsure' || isOverruled(step.state)))
+    setHeights(step, { ownActs: { ...known, ...hearActs(step.state, known, input) } })
 }
 
 /** GU7: an act needs its block. If that is not at hand, the cluster leaves the round by a nil prevote in the next one, and so signs nothing in it. */

@@ -75,7 +75,7 @@ export function* judgeGrants(from: NodeId, credentials: readonly Credential[]): 
 export function* judgeActs(
   { state, isVoteSigned, isProposalSigned }: MessageContext,
   from: NodeId,
-  { height, credentials, votes, proposals, isUnsure }: Extract<PeerMessage, { t: 'acts' }>,
+  { height, credentials, votes, proposals, doubt }: Extract<PeerMessage, { t: 'acts' }>,
 ): Verification<Verdict> {
   const grants = yield* verifyGrants(credentials)
   if (!grants.ok) return refuse(grants)
@@ -89,7 +89,7 @@ export function* judgeActs(
   if (!isSigned) {
     return refuse(failure('PEER_SIGNATURE', 'a vote or proposal in the name of this cluster has a wrong signature'))
   }
-  const acts: NodeInput = { kind: 'acts', from, height, acts: [...known.votes, ...known.proposals], isUnsure }
+  const acts: NodeInput = { kind: 'acts', from, height, acts: [...known.votes, ...known.proposals], doubt }
   return shown.length === 0 ? accept(acts) : accept({ kind: 'granted', from, grants: grants.value }, acts)
 }
 

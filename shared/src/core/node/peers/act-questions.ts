@@ -38,8 +38,8 @@ export function noWitnesses(now: Instant): ActAnswers {
 /** Takes in the first answer of each cluster's master, and its first one as a witness. The driver has verified the signatures of the acts. */
 export function hearActs(state: NodeState, known: ActAnswers, input: Extract<NodeInput, { kind: 'acts' }>): ActAnswers {
   const cluster = clusterLedBy(state, input.from)
-  if (cluster === null || (input.isUnsure ? known.answered : known.sure).has(cluster)) return known
-  const sure = input.isUnsure ? known.sure : new Set(known.sure).add(cluster)
+  if (cluster === null || (input.doubt ? known.answered : known.sure).has(cluster)) return known
+  const sure = input.doubt ? known.sure : new Set(known.sure).add(cluster)
   return { ...known, answered: new Set(known.answered).add(cluster), sure, seen: [...known.seen, ...input.acts] }
 }
 

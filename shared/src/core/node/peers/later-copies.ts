@@ -15,17 +15,18 @@ const TELL_MS = 1_000
 const FRESH_MS = 10_000
 
 export function hearCopy(step: CurrentStep, from: NodeId, { height, named }: CopyEnd): void {
-  setPeers(step, { copies: new Map(step.state.peers.copies).set(from, { height, named, at: step.context.now }) })
+  const { copies, copyEnds } = step.state.peers
+  setPeers(step, { copyEnds: new Map(copyEnds).set(from, { height, named }) })
+  if (height > 0) setPeers(step, { copies: new Map(copies).set(from, { height, named, at: step.context.now }) })
 }
 
 export function noteInFolders(step: CurrentStep, inFolders: CopyEnd | null): void {
   setPeers(step, { inFolders })
 }
 
-/** On a new link. */
+/** On a new link, also if this node has none: not heard is not none. */
 export function tellCopy(step: CurrentStep, to: NodeId): void {
-  const end = ownEnd(step.state)
-  if (end !== null) sendTo(step, to, { t: 'copy', ...end })
+  sendTo(step, to, { t: 'copy', ...(ownEnd(step.state) ?? { height: 0 as Height, named: NO_TOKEN }) })
 }
 
 /** With each tick: repeats it to the nodes that are behind, and forgets what others no longer repeat. */
@@ -33,10 +34,7 @@ export function repeatCopy(step: CurrentStep): void {
   const { peers, election } = step.state
   if (step.context.now - peers.copyToldAt < TELL_MS) return
   const { now } = step.context
-  const kept = [...peers.copies].filter(
-    ([node, { at }]) => now - at < FRESH_MS || promisedNodes(step.state).includes(node),
-  )
-  setPeers(step, { copyToldAt: now, copies: new Map(kept) })
+  setPeers(step, { copyToldAt: now, copies: new Map([...peers.copies].filter(([, { at }]) => now - at < FRESH_MS)) })
   const height = ownEnd(step.state)?.height ?? 0
   for (const [node, { linkUp, heartbeat }] of election.peers)
     if (linkUp && (heartbeat?.height ?? 0) < height) tellCopy(step, node)
@@ -77,13 +75,13 @@ export function awaitsCopy(state: NodeState, now: Instant): boolean {
 
 /**
  * RG13: the nodes that have promised a restored registry, and have later blocks, or have not told this node how far their copies reach. A promise travels through the control
- * plane, and may be faster than the link. A node tells that before its first heartbeat. Once a block names the generation, no copy is later.
+ * plane, and may be faster than the link. Once a block names the generation, no copy is later.
  */
 export function unheardPromises(state: NodeState): readonly NodeId[] {
-  const { peers, revoked, config } = state.election
+  const { revoked, config } = state.election
   const isHeard = (node: NodeId) => {
-    const told = state.peers.copies.get(node)
-    return peers.get(node)?.heartbeat != null && (told === undefined || !isLater(state, told))
+    const told = state.peers.copyEnds.get(node)
+    return told !== undefined && !isLater(state, told)
   }
   return promisedNodes(state).filter((node) => node !== config.node && !revoked.has(node) && !isHeard(node))
 }

@@ -3,6 +3,7 @@
 import type { Credential } from '../../../base/ids.ts'
 import { type ClusterId, compareTokens, type Height, type NodeId, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
+import type { Acts } from '../../../formats/peer-messages.ts'
 import type { Mastership } from '../../../formats/statements/types.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
@@ -19,7 +20,7 @@ interface SeenActs {
 }
 
 /** Only the holder of its cluster's highest grant answers, whether it leads or is a returning master itself. */
-export function tellActs(step: CurrentStep, from: NodeId, height: number, isWitness: boolean): void {
+export function tellActs(step: CurrentStep, from: NodeId, height: number, doubt: Acts['doubt']): void {
   const { config } = step.state
   const { masterships, links } = step.state.peers
   const cluster = links.get(from)
@@ -37,7 +38,7 @@ export function tellActs(step: CurrentStep, from: NodeId, height: number, isWitn
     height: tipHeight(step.state),
     credentials: [...credentials].slice(0, LIMITS.actsShown),
     ...seen,
-    ...(!isWitness && { isUnsure: true }),
+    ...(doubt && { doubt }),
   })
 }
 

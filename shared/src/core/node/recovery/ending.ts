@@ -1,12 +1,14 @@
 /** RC3: what ends a recovery. The proof is held, so it is valid for a successor as well. */
 
 import { type ClusterId, compareTokens, type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
+import type { Acts } from '../../../formats/peer-messages.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
-import { cannotHoldSince, holdsBarrier } from '../../mastership/guard/held.ts'
+import { holdsBarrier, unheldFor } from '../../mastership/guard/held.ts'
 import type { RecoveredBy } from '../../mastership/registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
 import { hasAnswers } from '../peers/act-questions.ts'
-import { awaitsCopy, namedToken, unheardPromises } from '../peers/later-copies.ts'
+import { awaitsCopy, namedToken, unheardPromises, withholdsFirstBlock } from '../peers/later-copies.ts'
 import { reachesQuorum } from '../peers/masters.ts'
 import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
@@ -120,12 +122,18 @@ export function hasWitnesses(state: NodeState): boolean {
  * RC3: whether this node knows all that its cluster has seen of the others. Who has forgotten is no witness: two members that have lost the same blocks
  * would otherwise confirm each other. An operator's order replaces what this cluster has promised, not what it has seen.
  */
-export function isWitness(state: NodeState): boolean {
+function isWitness(state: NodeState, now: Instant): boolean {
   // A master that cannot hold an entry may have been replaced.
-  const holds = holdsBarrier(state.guard) && cannotHoldSince(state.guard) == null
-  if (!isLeading(state) || !holds || isOverruled(state) || unheardPromises(state).length > 0) return false
+  const holds = holdsBarrier(state.guard) && unheldFor(state.guard, now) < patienceMs(state.config.election)
+  if (!holds || isOverruled(state) || withholdsFirstBlock(state, now)) return false
   const mark = lastClean(state)
   return state.recovery === null || (heldLog(state) !== null && !mark?.needsAll && !mark?.needsWitnesses)
+}
+
+/** What this node says of itself with the acts that it has seen. */
+export function doubtOfWitness(state: NodeState, now: Instant): Acts['doubt'] {
+  if (isWitness(state, now)) return undefined
+  return isLeading(state) && state.recovery === null && isOverruled(state) ? 'overruled' : 'unsure'
 }
 
 /** RC4: an operator has ended a recovery of this cluster, and no block since names its master. */

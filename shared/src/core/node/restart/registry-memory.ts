@@ -41,6 +41,11 @@ export function shownBy(state: NodeState, isStored = false): Extract<ToAuthority
   return { t: 'shown', credential: own?.credential ?? null, reshape, memory }
 }
 
+/** RG2: whether this node knows that its cluster has had a master. Blocks in an archive show that too. */
+export function knowsGrant({ config, peers }: NodeState): boolean {
+  return peers.masterships.has(config.election.cluster) || (peers.inFolders?.named.epoch ?? 0) > 0
+}
+
 /** A node promises each generation once. An answer with another promise freezes the registry that has asked. */
 export function promiseAndShow(step: CurrentStep, promised: SignedOffer | null): void {
   if (promised !== null && promised.offer.generation > (step.state.restart.promised?.offer.generation ?? 0)) {
