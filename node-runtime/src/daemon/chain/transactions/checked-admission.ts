@@ -1,6 +1,6 @@
 /** HI3: an admission that gives a client its outcome, a refusal or an earlier receipt, rests on no damaged data. Nor does one that takes a transaction for new. The rest is checked with its block. */
 
-import type { Height } from '@baton/shared/base/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import type { HashFunction } from '@baton/shared/base/step'
 import type { Application } from '@baton/shared/core/chain/application'
@@ -26,25 +26,28 @@ export interface AdmissionPorts {
 /** The receipts of the last blocks that this process has executed need no check. After a switch, clients ask for those. */
 const RECENT_BLOCKS = 64
 
-/** The function throws BatonError STORAGE_DAMAGED. */
-export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransaction) => Admission {
+/** The function throws BatonError STORAGE_DAMAGED. Gossip comes from another member, which has checked that it is new, and votes on the block too. */
+export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransaction, isGossip?: boolean) => Admission {
   const { hash, state, reader } = ports
   const firstTip = reader.tip()
   let lastChecked: Height | null = null
-  return (signed) => {
+  return (signed, isGossip = false) => {
     const { chain } = state()
-    const keys: string[] = []
+    const reads = new Map<string, Uint8Array | null>()
     const noting = {
-      transaction: reader.transaction.bind(reader),
+      transaction(id: Hash) {
+        const found = reader.transaction(id)
+        if (found === null && !isGossip) reader.checkAbsent?.(id)
+        return found
+      },
       stateValue(key: string) {
-        keys.push(key)
-        return reader.stateValue(key)
+        if (!reads.has(key)) reads.set(key, reader.stateValue(key))
+        return reads.get(key) ?? null
       },
     }
     try {
-      if (reader.transaction(signed.id) === null) reader.checkAbsent?.(signed.id)
       const admission = admitTransaction(hash, chain, signed, noting, ports.application)
-      if (!admission.ok) for (const key of keys) checkedState(hash, chain.tree, reader).stateValue(key)
+      if (!admission.ok) for (const key of reads.keys()) checkedState(hash, chain.tree, reader).stateValue(key)
       // A block that needs the damaged entry would stop a master that nobody can replace.
       if (admission.ok && admission.kind !== 'executed' && state().results.damage !== null)
         Trial.of(chain, chain.tip.time, {
