@@ -1,80 +1,98 @@
 /** RG11: keeps a copy of the cluster's event log, and gives it back to a registry that has lost it. The file only grows, with one page on each line. */
 
-import { appendFile, open } from 'node:fs/promises'
+import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
-import { brokenLink, CHAIN_START, type EventPage } from '@baton/shared/core/mastership/registry/event-chain'
+import { brokenLink, CHAIN_START } from '@baton/shared/core/mastership/registry/event-chain'
 import type { ControlLink, ControlLinkHandler } from '@baton/shared/wire/control-link'
 import { eventPageSchema } from '@baton/shared/wire/control-schemas'
 import type { Node } from '../../node.ts'
 
 const FILE = 'events.jsonl'
+const NOTHING = { seq: 0, hash: CHAIN_START }
 /** Most events come with a change of the registry. After a restore, the authority waits before it gives any. */
 const ASKS = { everyMs: 2_000, afterChangeMs: 20_000, idleMs: 300_000 }
+
+/** A page in the file: its bytes, and its last event. */
+interface Place {
+  readonly start: number
+  readonly length: number
+  readonly seq: number
+  readonly hash: Hash
+}
 
 export function keepEvents(
   { config, state, clock, job, log }: Node,
   control: Pick<ControlLink, 'send' | 'connected'>,
 ): NonNullable<ControlLinkHandler['onEvents']> {
   const file = join(config.dataFolder, FILE)
-  let last: ReturnType<typeof endOf> | undefined
-  /** Only while the authority asks for them. */
-  let pages: readonly EventPage[] | undefined
+  let places: Place[] | undefined
   let [seen, changedAt, askedAt] = [state().election.view, 0, 0]
   let turn = Promise.resolve()
-  const inTurn = (work: () => Promise<unknown>) => {
-    turn = turn
-      .then(work)
-      .then(undefined, (error) => log.warn({ event: 'events-not-kept' }, `${file}: ${error}`)) as Promise<void>
+  function inTurn(work: (handle: FileHandle, places: Place[]) => Promise<unknown>): Promise<void> {
+    turn = turn.then(async () => {
+      try {
+        await using handle = await open(file, 'a+', 0o600)
+        places ??= await placesIn(handle)
+        askedAt = clock.now()
+        await work(handle, places)
+      } catch (error) {
+        places = undefined
+        log.warn({ event: 'events-not-kept' }, `${file}: ${error}`)
+      }
+    })
     return turn
   }
-  const ask = async () => {
-    last ??= endOf(await readPages(file))
-    askedAt = clock.now()
-    control.send({ t: 'getEvents', seq: last.seq, hash: last.hash })
+  async function ask(_: FileHandle, places: readonly Place[]): Promise<void> {
+    const { seq, hash } = places.at(-1) ?? NOTHING
+    control.send({ t: 'getEvents', seq, hash })
   }
   job({ everyMs: ASKS.everyMs }, async () => {
     const { view } = state().election
     if (view?.version !== seen?.version || !control.connected) [seen, changedAt] = [view, clock.now()]
-    const isDue = clock.now() - changedAt < ASKS.afterChangeMs || clock.now() - askedAt >= ASKS.idleMs
+    const pauseMs = clock.now() - changedAt < ASKS.afterChangeMs ? ASKS.everyMs / 2 : ASKS.idleMs
     // Only an authority that signs a record knows these frames. A frozen one signs none.
-    if (isDue && control.connected && view?.record !== undefined && pages === undefined) await inTurn(ask)
-    if (clock.now() - askedAt >= ASKS.everyMs) pages = undefined
+    if (clock.now() - askedAt >= pauseMs && control.connected && view?.record !== undefined) await inTurn(ask)
     return undefined
   })
   return (frame) =>
-    void inTurn(async () => {
-      changedAt = askedAt = clock.now()
+    void inTurn(async (handle, places) => {
       if (frame.t === 'events') {
+        const [line, { size }] = [Buffer.from(JSON.stringify(frame.page)), await handle.stat()]
         // The line before may be torn.
-        await appendFile(file, `\n${JSON.stringify(frame.page)}`, { mode: 0o600, flush: true })
-        last = endOf([frame.page])
-        return ask()
+        await handle.appendFile(Buffer.concat([Buffer.from('\n'), line]))
+        await handle.datasync()
+        if (enter(places, line, size + 1)) await ask(handle, places)
+        return
       }
-      pages ??= await readPages(file)
-      last = endOf(pages)
-      const page = pages.find(({ events }) => events.at(-1)!.seq >= frame.seq)
-      if (page !== undefined) control.send({ t: 'events', page })
+      changedAt = clock.now()
+      const place = places.find(({ seq }) => seq >= frame.seq)
+      if (place === undefined) return
+      const { buffer } = await handle.read(Buffer.alloc(place.length), 0, place.length, place.start)
+      control.send({ t: 'events', page: eventPageSchema.parse(JSON.parse(buffer.toString())) })
     })
 }
 
-/** A page replaces those from its first number on. A damaged one ends the copy, and the authority then gives the rest again. */
-async function readPages(file: string): Promise<readonly EventPage[]> {
-  const pages: EventPage[] = []
-  await using handle = await open(file, 'a+', 0o600)
-  for await (const line of handle.readLines({ start: 0, autoClose: false })) {
-    const page = parseJson(eventPageSchema, line, 'STORAGE_DAMAGED', 'a page')
-    if (!page.ok) continue
-    const { events } = page.value
-    const before = pages.findLastIndex((one) => one.events.at(-1)!.seq < events[0]!.seq)
-    if (brokenLink(sha256, events, endOf(pages.slice(Math.max(0, before), before + 1))) === null)
-      pages.splice(before + 1, Infinity, page.value)
+async function placesIn(handle: FileHandle): Promise<Place[]> {
+  const places: Place[] = []
+  let start = 0
+  for await (const line of handle.readLines({ start, autoClose: false, encoding: 'latin1' })) {
+    enter(places, Buffer.from(line, 'latin1'), start)
+    start += line.length + 1
   }
-  return pages
+  return places
 }
 
-function endOf(pages: readonly EventPage[]) {
-  const { seq = 0, hash = CHAIN_START } = pages.at(-1)?.events.at(-1) ?? {}
-  return { seq, hash }
+/** A page replaces those from its first number on. A damaged one ends the copy, and the authority then gives the rest again. */
+function enter(places: Place[], line: Buffer, start: number): boolean {
+  const page = parseJson(eventPageSchema, line.toString(), 'STORAGE_DAMAGED', 'a page')
+  if (!page.ok) return false
+  const { events } = page.value
+  const before = places.findLastIndex(({ seq }) => seq < events[0]!.seq)
+  if (brokenLink(sha256, events, places[before] ?? NOTHING) !== null) return false
+  const { seq, hash } = events.at(-1)!
+  places.splice(before + 1, Infinity, { start, length: line.length, seq, hash })
+  return true
 }

@@ -66,7 +66,14 @@ export function hearTogether(
     askedAt: null,
     foreignSilence: foreignOf(told, at),
   }
-  return { state: { ...state, hearing }, events }
+  // RC3: the reports of earlier processes are not replayed, so whether a log was heard to its end is not known here.
+  const { registry: heard } = state
+  const lengths = heard.status === 'absent' ? [] : [...heard.acknowledged]
+  const acknowledged = new Map(lengths.map(([node, { token, durableIndex }]) => [node, { token, durableIndex }]))
+  return {
+    state: { registry: lengths.length === 0 ? heard : ({ ...heard, acknowledged } as Created), hearing },
+    events,
+  }
 }
 
 /** Whether the registry machine is frozen or being restored. Here no such state is ever accepted. */
@@ -123,7 +130,7 @@ function withLogs(reports: Reports, told: Told): Reports {
     }, null)
     const acknowledged = longest ?? heard.at(-1)?.acknowledged ?? report.acknowledged
     const complete = longest === null && heard.at(-1)?.report.complete !== false
-    judged.set(node, { ...report, acknowledged, complete })
+    judged.set(node, { ...report, acknowledged, complete, isUnheard: undefined })
   }
   return judged
 }
