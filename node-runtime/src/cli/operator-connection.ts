@@ -93,8 +93,9 @@ async function tokenFor(about: About, tokens: readonly HeldToken[], options: Nam
     return tokens.find(({ operator }) => 'cluster' in about && operator.cluster === about.cluster) ?? tokens[0]!
   for (const held of tokens) {
     const { client } = connect(await arbiterUrl(namedAuthorityUrl(options, held), held), held)
-    const { state } = await client.status(held.operator.cluster).finally(() => client.close())
-    if (state?.members.some(({ node }) => node === about.node)) return held
+    const { state, heard, awaited = [] } = await client.status(held.operator.cluster).finally(() => client.close())
+    const known: readonly string[] = [...[...(state?.members ?? []), ...heard].map(({ node }) => node), ...awaited]
+    if (known.includes(about.node)) return held
   }
   const clusters = tokens.map(({ operator }) => operator.cluster).join(', ')
   throw new BatonError('UNKNOWN_NODE', `none of ${clusters} has a node ${about.node}`)

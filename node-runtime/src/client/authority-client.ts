@@ -40,6 +40,7 @@ export interface ToldEvent {
 export interface ToldStatus {
   /** While the registry is frozen or being restored. */
   readonly nextGeneration?: number
+  readonly awaited?: readonly string[]
   readonly state: RegistryView | null
   readonly heard: readonly { readonly node: string; readonly session: string; readonly reportAgeMs: number | null }[]
 }

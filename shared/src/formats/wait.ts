@@ -10,6 +10,8 @@ export const WAIT_KINDS = [
   'grant',
   /** A master reads the logs of the nodes `on`. */
   'logs',
+  /** After a restore, a master has not heard from the nodes `on` how far their copies of the chain reach. */
+  'copies',
   /** It asks the `clusters` which of its acts they have seen. */
   'answers',
   /** It executes the blocks up to `height`. */

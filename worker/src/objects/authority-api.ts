@@ -43,6 +43,8 @@ export interface ClusterStatus {
   readonly state: RegistryView | null
   /** RG8: while the registry grants nothing, the lowest generation that a restore can use. */
   readonly nextGeneration?: number
+  /** The nodes that a founding or a restore waits for. */
+  readonly awaited?: readonly NodeId[]
   readonly heard: readonly HeardNode[]
   readonly running?: Running
 }

@@ -55,6 +55,10 @@ export const statusSchema = z
   .object({
     cluster: z.string(),
     state: registrySchema.nullable().openapi({ description: 'Null until the founder has registered.' }),
+    awaited: z
+      .array(z.string())
+      .optional()
+      .openapi({ description: 'The nodes that a founding or a restore waits for.' }),
     nextGeneration: z.int().optional().openapi({ description: 'While the registry is frozen or being restored.' }),
     heard: z.array(
       z.object({

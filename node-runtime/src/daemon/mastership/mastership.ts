@@ -108,7 +108,7 @@ export function openMastership(
   reportResults(node, control, everyMs)
   reportFindings(node, control, everyMs())
   pollMasters(node, control)
-  bridge.onEvents = keepEvents(node, control)
+  bridge.onEvents = keepEvents(node, control, () => bridge.signsRecords)
   const { authorityUrl } = config
   if (authorityUrl !== null && arbiterNode === null) {
     const atAddress = new IdentityClient(authorityUrl, config.genesis.network)

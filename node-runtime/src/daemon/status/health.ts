@@ -166,6 +166,7 @@ const CODE_OF_WAIT: Readonly<Record<Wait['kind'], NodeAlertCode>> = {
   master: 'restarted',
   grant: 'returning',
   logs: 'returning',
+  copies: 'returning',
   answers: 'returning',
   blocks: 'returning',
   'every-node': 'needs-every-node',

@@ -66,11 +66,11 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'checking':
       return { kind: 'answers', on: [], away: [], clusters: silentClusters(state, phase) }
     case 'executing':
-      if (unheardPromises(state).length > 0) return forNodes('logs', state, unheardPromises(state))
+      if (unheardPromises(state).length > 0) return forNodes('copies', state, unheardPromises(state))
       return { kind: 'blocks', on: [], away: [], height: phase.height }
     case 'current':
       if (state.consensus.kind === 'idle' && isLeading(state) && unheardPromises(state).length > 0)
-        return forNodes('logs', state, unheardPromises(state))
+        return forNodes('copies', state, unheardPromises(state))
       if (ownActs !== null && now - ownActs.since >= patienceMs(state.config.election))
         return { kind: 'answers', on: [], away: [], clusters: otherVotersBut(state, ownActs.answered) }
       return needsEveryNode(state) ? forNodes('every-node', state, lateNodes(state, now)) : null

@@ -98,6 +98,7 @@ export const claim = z.object({
   recover: z.literal(true).optional(),
   signs: z.literal(true).optional(),
   fences: z.literal(true).optional(),
+  mayBeRemoved: z.literal(true).optional(),
   policy: z.object({ sequence: id.count, durability: clusterPolicySchema.shape.durability }).optional(),
   comparison: lastingFitness.extend({ turn: id.count, master: lastingFitness.optional() }).optional(),
   keepsMaster: z.enum(['yes', 'if-late']).optional(),

@@ -14,6 +14,7 @@ import { isInTheWay } from '@baton/shared/core/mastership/registry/operators/sel
 import { whyFormer } from '@baton/shared/core/membership/standing'
 import type { OrderView } from '@baton/shared/formats/registry-view'
 import { verifyAccessToken } from '@baton/shared/trust/access-token'
+import { policyOf } from '@baton/shared/trust/policy-changes'
 import { claimInput, reshapeInput } from '@baton/shared/trust/signed-requests'
 import type { Probed } from '@baton/shared/wire/control'
 import { parseToAuthority } from '@baton/shared/wire/control-schemas'
@@ -196,7 +197,7 @@ export class Authority {
       mirror === null ? new Cuts({ decider, directory: this.#directory, decide: (input) => this.#decide(input) }) : null
     const nodes = { ...parts, trust: notices.trust, refusals: this.#refusals, view: () => this.insight.view() }
     this.#remote = mirror && new RemoteArbiter({ ...nodes, mirror, onGrant: () => this.#settleDirectory() })
-    this.#kept = new KeptEvents(parts, () => this.#decider.state.registry)
+    this.#kept = new KeptEvents(parts, () => this.#decider.state.registry, this.#alerts)
     const { cluster, founder, policy } = parts.cluster
     const network = parts.config.genesis.network
     this.#decider.take({ kind: 'create', network, cluster, founder, policy })
@@ -253,9 +254,15 @@ export class Authority {
     await done
     if (this.#parts.clock.now() - this.#lookedAt < DIRECTORY_RETRY_MS) return
     this.deadlines()
-    // RC3: if all nodes fall silent, their last log lengths must be written before this object hibernates.
+    // RC3: if all nodes fall silent, their last log lengths must be written before this object hibernates. A timer is billed, so only the object of a
+    // network of one member has it: other members can tell an old log.
+    if (this.#remote !== null || this.#parts.notices.trust.clusters.length > 1) return
     if (this.#silence !== null) clearTimeout(this.#silence)
-    this.#silence = setTimeout(() => this.deadlines(), LIMITS.standbySilentMs + 2 * DIRECTORY_RETRY_MS)
+    this.#silence = setTimeout(
+      () => this.deadlines(),
+      Math.max(LIMITS.standbySilentMs, policyOf(this.#admission.genesis, this.#parts.cluster).policy.masterTtlMs) +
+        2 * DIRECTORY_RETRY_MS,
+    )
   }
 
   /** Handles a socket that has closed or failed, or that the authority gives up. */
@@ -462,8 +469,7 @@ export class Authority {
       case 'getEvents':
       case 'events': {
         const answer = await this.#kept.answer(message)
-        if (!answer.ok) return this.#refusals.frame(open, answer)
-        return void (answer.value && this.#parts.sockets.send(id, answer.value))
+        return void (answer && this.#parts.sockets.send(id, answer))
       }
       case 'getMasters':
         return void this.#sendMasters(id)

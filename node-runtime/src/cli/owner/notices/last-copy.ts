@@ -4,6 +4,7 @@ import { BatonError } from '@baton/shared/base/errors'
 import { atStake, describeSpans, isConsented, type Span } from '@baton/shared/core/chain/retention/inventory'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { type Surveyed, surveyOnce } from '../../../operator/status/survey.ts'
+import { type OutputOptions, printWarning } from '../../../platform/program/command-io.ts'
 import type { ListedNode } from '../../../setup/identity/identity-client.ts'
 import { heightsWord } from '../../give-up.ts'
 import { namedUrls } from '../../source-options.ts'
@@ -13,7 +14,7 @@ export async function requireOtherCopies(
   { network, clusters }: Genesis,
   nodes: readonly ListedNode[],
   isGoing: (node: ListedNode) => boolean,
-  consent: Span | undefined,
+  options: OutputOptions & { readonly giveUp?: Span },
 ): Promise<void> {
   const going = nodes.filter((node) => isGoing(node) && !node.revoked)
   if (going.length === 0) return
@@ -33,7 +34,12 @@ export async function requireOtherCopies(
   const syncSet = nodes.filter(({ role }) => role !== 'ordinary')
   if (clusters.length === 1 && syncSet.length > 0 && syncSet.every((one) => goes(one) && one.session !== 'open'))
     stake.push({ from: top + 1, to: Infinity })
-  if (isConsented(stake, consent)) return
+  if (!surveyed.some((one) => goes(one) && one.answer !== null) || staying.length === 0)
+    printWarning(
+      'not all nodes answer this machine, so keep the data folder and the archive until baton status shows the whole chain without them',
+      options,
+    )
+  if (isConsented(stake, options.giveUp)) return
   const names = going.map(({ node }) => node).join(', ')
   throw new BatonError('BAD_REQUEST', `only ${names} may have the blocks ${describeSpans(stake)}: nothing was done`, {
     why: 'no node takes blocks from a revoked one',

@@ -30,10 +30,14 @@ export async function revoke(
     at: Date.now() as UnixMs,
   }
   const { subject } = payload
-  const listed = await nodesAt(options, genesis, payload.cluster)
+  // The file is needed most while the control plane is down.
+  const listed = await nodesAt(options, genesis, payload.cluster).catch((error: unknown) => {
+    if (options.out === undefined) throw error
+    return null
+  })
   const isGoing = ({ key, joinToken }: ListedNode) =>
     subject.kind === 'node' ? key === subject.key : subject.kind === 'token' && joinToken === subject.token
-  await requireOtherCopies(genesis, listed?.nodes ?? [], isGoing, options.giveUp)
+  await requireOtherCopies(genesis, listed?.nodes ?? [], isGoing, options)
   const may = await mayEnd(options, async () => {
     return { cluster: payload.cluster, ends: whatEnds({ kind: 'revocation', payload }, listed) }
   })

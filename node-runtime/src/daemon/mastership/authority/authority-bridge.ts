@@ -85,6 +85,8 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   readonly #views: RegistryViews
   #refusal: { readonly code: string; readonly why: string } | null = null
   #frozen: string | null = null
+  /** The last view of this session had a record. So the authority knows the frames of the event log, and is not frozen. */
+  signsRecords = false
 
   constructor(ports: AuthorityBridgePorts) {
     this.#ports = ports
@@ -123,6 +125,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   onUp: ControlLinkHandler['onUp'] = (welcome) => {
     this.#refusal = null
+    this.signsRecords = welcome.state?.record !== undefined
     this.#ports.twins?.welcomed()
     // Revocations first: the statements shown next may complete a restore, and it must not grant anything to a revoked node (RG8).
     this.tellNotices(this.#ports.notices())
@@ -180,6 +183,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   onState = (state: RegistryView): void => {
     if (this.#ports.arbiterNode !== null) return
     this.#frozen = state.frozen
+    this.signsRecords = state.record !== undefined
     this.#next(() => this.#views.learn(state))
   }
 

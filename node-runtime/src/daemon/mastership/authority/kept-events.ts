@@ -6,6 +6,7 @@ import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Hash } from '@baton/shared/base/ids'
 import { parseJson } from '@baton/shared/base/json-text'
 import { brokenLink, CHAIN_START } from '@baton/shared/core/mastership/registry/event-chain'
+import { verifyBound } from '@baton/shared/trust/binding'
 import type { ControlLink, ControlLinkHandler } from '@baton/shared/wire/control-link'
 import { eventPageSchema } from '@baton/shared/wire/control-schemas'
 import type { Node } from '../../node.ts'
@@ -24,12 +25,14 @@ interface Place {
 }
 
 export function keepEvents(
-  { config, state, clock, job, log }: Node,
+  { config, state, clock, job, log, notices }: Node,
   control: Pick<ControlLink, 'send' | 'connected'>,
+  mayAsk: () => boolean,
 ): NonNullable<ControlLinkHandler['onEvents']> {
   const file = join(config.dataFolder, FILE)
   let places: Place[] | undefined
   let [seen, changedAt, askedAt] = [state().election.view, 0, 0]
+  let checkedWith: unknown
   let turn = Promise.resolve()
   function inTurn(work: (handle: FileHandle, places: Place[]) => Promise<unknown>): Promise<void> {
     turn = turn.then(async () => {
@@ -40,12 +43,20 @@ export function keepEvents(
         await work(handle, places)
       } catch (error) {
         places = undefined
+        askedAt = clock.now() + ASKS.idleMs
         log.warn({ event: 'events-not-kept' }, `${file}: ${error}`)
       }
     })
     return turn
   }
-  async function ask(_: FileHandle, places: readonly Place[]): Promise<void> {
+  async function ask(handle: FileHandle, places: Place[]): Promise<void> {
+    const { trust } = notices
+    // No registry takes back what a retired key has signed, so the whole log is fetched again.
+    const first =
+      trust.authorityKeys === checkedWith || places[0] === undefined ? null : await pageAt(handle, places[0])
+    if (first !== null && !(await verifyBound(trust, 'eventHead', first.head, trust.authorityKeys)).ok)
+      places.length = 0
+    checkedWith = trust.authorityKeys
     const { seq, hash } = places.at(-1) ?? NOTHING
     control.send({ t: 'getEvents', seq, hash })
   }
@@ -53,8 +64,7 @@ export function keepEvents(
     const { view } = state().election
     if (view?.version !== seen?.version || !control.connected) [seen, changedAt] = [view, clock.now()]
     const pauseMs = clock.now() - changedAt < ASKS.afterChangeMs ? ASKS.everyMs / 2 : ASKS.idleMs
-    // Only an authority that signs a record knows these frames. A frozen one signs none.
-    if (clock.now() - askedAt >= pauseMs && control.connected && view?.record !== undefined) await inTurn(ask)
+    if (clock.now() - askedAt >= pauseMs && control.connected && mayAsk()) await inTurn(ask)
     return undefined
   })
   return (frame) =>
@@ -69,10 +79,13 @@ export function keepEvents(
       }
       changedAt = clock.now()
       const place = places.find(({ seq }) => seq >= frame.seq)
-      if (place === undefined) return
-      const { buffer } = await handle.read(Buffer.alloc(place.length), 0, place.length, place.start)
-      control.send({ t: 'events', page: eventPageSchema.parse(JSON.parse(buffer.toString())) })
+      if (place !== undefined) control.send({ t: 'events', page: await pageAt(handle, place) })
     })
+}
+
+async function pageAt(handle: FileHandle, { start, length }: Place) {
+  const { buffer } = await handle.read(Buffer.alloc(length), 0, length, start)
+  return eventPageSchema.parse(JSON.parse(buffer.toString()))
 }
 
 async function placesIn(handle: FileHandle): Promise<Place[]> {

@@ -1,9 +1,10 @@
 /** Makes the folder with a host's own key into that of its node. */
 import { existsSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { writeNewFiles } from '../../../platform/files/write-files.ts'
 import { parseAddress } from '../../../platform/sockets/address.ts'
+import { FIRST_START_FILE } from '../../../setup/first-start.ts'
 import { readKeyFile } from '../../../setup/identity/key-file.ts'
 import { ensureX509File } from '../../../setup/identity/x509-file.ts'
 import type { ConfigTextInput } from '../config-text.ts'
@@ -41,7 +42,10 @@ export async function configureHost(
     peers: [...others, ...peers],
     settings: {},
   }
-  const files = publicNodeFiles(genesisText(genesis), certificate, config)
+  const isRepeat = existsSync(join(folder, CONFIG_FILE))
+  const files = publicNodeFiles(genesisText(genesis), certificate, config).filter(
+    ({ path }) => !isRepeat || basename(path) !== FIRST_START_FILE,
+  )
   writeNewFiles(
     folder,
     files.filter(({ path, content }) => !hasContent(join(folder, path), content)),

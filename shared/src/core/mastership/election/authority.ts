@@ -34,7 +34,7 @@ export function onAuthorityUp(step: CurrentStep): void {
 
 export function onAuthorityDown(step: CurrentStep): void {
   const authority = { ...step.state.authority, linkUp: false, roundTripMs: null, shortestMs: null, unanswered: [] }
-  setState(step, { authority, question: null })
+  setState(step, { authority: { ...authority, lostAt: authority.answeredAt }, question: null })
 }
 
 /**

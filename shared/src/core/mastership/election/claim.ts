@@ -8,6 +8,7 @@ import { comingStandby } from './candidates.ts'
 import { compareFitness } from './comparison.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
+import { mayBeRemoved } from './detection.ts'
 import type { Input } from './inputs.ts'
 import { formatNonce, nextToken, registry } from './known.ts'
 import { questionLeftMs, repeatUnanswered } from './question.ts'
@@ -81,6 +82,7 @@ export function makeClaim(
     ...(restarted === undefined ? {} : { restarted: true }),
     ...(recover ? { recover } : {}),
     ...(restarted && signer ? { signs: true } : {}),
+    ...(mayBeRemoved(state) ? { mayBeRemoved: true } : {}),
     ...(signer === 'fences' ? { fences: true } : {}),
     ...(change === undefined ? {} : { policy: { sequence: change.sequence, durability: change.durability } }),
     ...(restarted === undefined && drops ? againstRunningMaster(state, why, now) : {}),

@@ -21,7 +21,8 @@ export function adoptView(step: CurrentStep, view: RegistryView): void {
     return
   }
   // RG13: a frozen view may come from another registry, whose numbers say nothing about one that decides.
-  if (!isNewer(view, known) && (view.frozen !== null || known?.frozen === null)) return
+  const isSignedAnew = known !== null && !isNewer(known, view) && (view.record ?? known.record) !== known.record
+  if (!isNewer(view, known) && !isSignedAnew && (view.frozen !== null || known?.frozen === null)) return
   setState(step, { view })
   // RG10: the pause has ended, so a claim that it held up is repeated at once.
   if (known !== null && known.pause !== null && view.pause === null) hastenClaim(step, false)

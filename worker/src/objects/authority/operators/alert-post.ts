@@ -55,6 +55,11 @@ export class AlertPost {
     )
   }
 
+  /** An alert is on its way, and known by the number of its event. */
+  get isBusy(): boolean {
+    return this.#busy
+  }
+
   /** HI1: the alert about the webhook itself, if it is active. */
   stuck(): readonly ActiveAlert[] {
     const { sql, webhook } = this.#parts

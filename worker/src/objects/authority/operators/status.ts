@@ -2,7 +2,7 @@
 
 import type { ClusterId, Instant } from '@baton/shared/base/ids'
 import { whyFrozen } from '@baton/shared/core/mastership/registry/eligibility/freeze'
-import { nextGeneration } from '@baton/shared/core/mastership/registry/operators/self-restore'
+import { nextGeneration, rollCall } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import type { RegisteredNode, RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { ClusterStatus, HeardNode } from '../../authority-api.ts'
@@ -17,7 +17,9 @@ export function statusOf(
   const nodes = registry.status === 'absent' ? [] : [...registry.nodes.values()]
   const restore = registry.status !== 'absent' &&
     whyFrozen(registry) !== null && { nextGeneration: nextGeneration({ ...known, registry }) }
-  return { cluster, state, ...restore, heard: nodes.map((registered) => heardNode(known, registered, now)) }
+  const waits = registry.status !== 'absent' &&
+    (restore || registry.status === 'unfounded') && { awaited: rollCall({ ...known, registry }, now).away }
+  return { cluster, state, ...restore, ...waits, heard: nodes.map((registered) => heardNode(known, registered, now)) }
 }
 
 export function heardNode({ hearing }: RegistryState, { node, site }: RegisteredNode, now: Instant): HeardNode {

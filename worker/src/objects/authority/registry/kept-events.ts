@@ -4,10 +4,9 @@
  */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { failure, type Result, success } from '@baton/shared/base/result'
 import { brokenLink, CHAIN_START, type EventPage } from '@baton/shared/core/mastership/registry/event-chain'
 import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
-import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { Created, Registry } from '@baton/shared/core/mastership/registry/types'
 import { verifyBound } from '@baton/shared/trust/binding'
 import { signStatement } from '@baton/shared/trust/statements'
 import type { FromAuthority } from '@baton/shared/wire/control'
@@ -25,42 +24,46 @@ type Answer = FromAuthority | null
 export class KeptEvents {
   readonly #parts: Pick<AuthorityParts, 'sql' | 'clock' | 'config' | 'cluster' | 'notices'>
   readonly #registry: () => Registry
+  readonly #alerts: { readonly isBusy: boolean }
   #recall = { generation: 0, until: 0 }
 
-  constructor(parts: AuthorityParts, registry: () => Registry) {
+  constructor(parts: AuthorityParts, registry: () => Registry, alerts: { readonly isBusy: boolean }) {
+    this.#alerts = alerts
     this.#parts = parts
     this.#registry = registry
   }
 
-  async answer(message: Extract<ToAuthority, { t: 'getEvents' | 'events' }>): Promise<Result<Answer>> {
+  /** A bad page gets no answer. A refusal would end the session, and with it the failover. */
+  async answer(message: Extract<ToAuthority, { t: 'getEvents' | 'events' }>): Promise<Answer> {
     if (message.t === 'events') return this.#take(message.page)
-    if (this.#hashAt(message.seq) === message.hash) return success(await this.#give(message.seq))
-    return success({ t: 'wantEvents', seq: Math.min(message.seq, this.#final + 1) })
+    if (this.#hashAt(message.seq) === message.hash) return await this.#give(message.seq)
+    return { t: 'wantEvents', seq: Math.min(message.seq, this.#final + 1) }
   }
 
-  async #take({ events, head }: EventPage): Promise<Result<Answer>> {
+  async #take({ events, head }: EventPage): Promise<Answer> {
     const { sql, clock, notices, cluster } = this.#parts
     const [first, last] = [events[0]!, events.at(-1)!]
     const signed = await verifyBound(notices.trust, 'eventHead', head, notices.trust.authorityKeys)
     // The key may be retired. Then the node gets this log in place of the page.
     const isOurs = signed.ok && signed.payload.cluster === cluster.cluster && signed.payload.hash === last.hash
-    if (first.seq < 1 || brokenLink(sha256, events, { seq: first.seq - 1, hash: first.previous }) !== null)
-      return failure('STATEMENT_INVALID', 'the events do not match their hashes')
+    if (first.seq < 1 || brokenLink(sha256, events, { seq: first.seq - 1, hash: first.previous }) !== null) return null
     if (this.#hashAt(first.seq - 1) !== first.previous)
-      return success(first.seq > 1 ? { t: 'wantEvents', seq: first.seq - 1 } : null)
+      return first.seq > 1 ? { t: 'wantEvents', seq: first.seq - 1 } : null
     const lacked = events.filter(({ seq, hash }) => this.#hashAt(seq) !== hash)
     const [from] = lacked
-    if (from !== undefined && (!isOurs || from.seq <= this.#final)) return success(await this.#give(first.seq - 1))
+    if (from !== undefined && (!isOurs || from.seq <= this.#final)) return await this.#give(first.seq - 1)
     if (from !== undefined) {
+      this.#recall = { generation: (this.#registry() as Created).generation, until: clock.now() + RECALL_MS }
+      // The node asks again.
+      if (this.#alerts.isBusy) return null
       sql.transaction(() => {
         insertEvents(sql, lacked)
         sql.run('UPDATE alerts SET seq = -seq - ? WHERE seq >= ?', lacked.length, from.seq)
         sql.run('UPDATE alerts SET seq = -seq WHERE seq < 0')
         writeMeta(sql, FINAL, String(last.seq))
       })
-      this.#recall.until = clock.now() + RECALL_MS
     }
-    return success({ t: 'wantEvents', seq: last.seq + 1 })
+    return { t: 'wantEvents', seq: last.seq + 1 }
   }
 
   async #give(after: number): Promise<Answer> {

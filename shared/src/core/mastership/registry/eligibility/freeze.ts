@@ -1,10 +1,12 @@
 /** RG8: freezes a registry when a node or the directory knows a newer state: the registry is an old copy, or the newer state is forged. */
-import type { Version } from '../../../../base/ids.ts'
+
+import type { NodeId, Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
-import type { Refusal, RegistryEvidence, RegistryStep } from '../messages.ts'
+import type { Refusal, RegistryContext, RegistryEvidence, RegistryStep } from '../messages.ts'
 import { changed, eventOf, followedBy } from '../outcome.ts'
-import type { Created } from '../types.ts'
+import type { Created, FoundedRegistry, Hearing } from '../types.ts'
 import { refusal } from './electable.ts'
+import { permissionsInForce } from './permissions.ts'
 import { restoreWaits } from './restore-best.ts'
 
 /** Why the registry decides nothing about the mastership: it is frozen or being restored. Null: it decides. */
@@ -38,4 +40,22 @@ export function contradicted(
   const { write, send } = changed(frozen)
   const events = [eventOf('frozen', frozen, { who, why, evidence, code: 'CLUSTER_FROZEN' })]
   return followedBy(step, stepOf({ ...step.state, registry: frozen }, { write: [write], send: [send], events }))
+}
+
+/**
+ * RG8: a registry that has started from a snapshot cannot tell that by itself. Any node that knows more would freeze it. So it does not take the word of a
+ * standby alone that may have been removed since, unless it has heard the master to its end.
+ */
+export function unconfirmedRefusal(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  node: NodeId,
+  context: RegistryContext,
+): Refusal | null {
+  const { master, acknowledged, policy } = registry
+  const isAlone = node !== master && [...hearing.sessions.keys()].every((one) => one === node)
+  if (!isAlone || !acknowledged.get(master)?.isOpen || permissionsInForce(registry, hearing, context).fenced)
+    return null
+  const why = `${node} has lost ${master} and the control plane at once, so no node can confirm that it is still a standby. Start another node, or switch ${master} off and run: baton fence ${master}`
+  return refusal('NOT_ELECTABLE', why, policy.masterTtlMs)
 }

@@ -5,6 +5,7 @@ import { LIMITS } from '../../../../base/limits.ts'
 import type { Claim, Resignation } from '../../../../formats/statements/types.ts'
 import { isUnanswered } from '../eligibility/asking.ts'
 import { electionRefusal, hasWholeLog, logRefusal, refusal } from '../eligibility/electable.ts'
+import { unconfirmedRefusal } from '../eligibility/freeze.ts'
 import { graceRefusal, masterSessionHasClosed, silenceRefusal } from '../eligibility/hearing.ts'
 import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
@@ -75,6 +76,9 @@ function judgeCase(
   const wrong =
     (recovering ? restartRefusal(registry, hearing, claim, context) : logRefusal(registry, hearing, claim)) ??
     evidenceRefusal(registry, claim, resignation) ??
+    (claim.mayBeRemoved && !claim.fences && resignation === null
+      ? unconfirmedRefusal(registry, hearing, claim.node, context)
+      : null) ??
     settlingRefusal(registry, hearing, { claim, resignation }, context)
   if (wrong !== null) return wrong
   const why = free(registry, hearing, claim, resignation, context)

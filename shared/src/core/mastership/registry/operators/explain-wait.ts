@@ -41,6 +41,10 @@ export function explainWait(wait: Wait, who: string, cluster: string): WaitWords
     case 'logs':
       if (on === '') return { what: `${silent}: it executes the blocks of its log.`, ends: [] }
       return { what: `${silent}: it waits for the log of ${on}.`, ends: without(wait, who, cluster) }
+    case 'copies': {
+      const what = `${who} does not vote yet: its registry was restored, and ${on} may have later blocks.`
+      return { what, ends: without(wait, who, cluster) }
+    }
     case 'answers':
       return {
         what: `${silent}: more than two thirds of the clusters must say which of its votes they have seen.`,

@@ -6,7 +6,7 @@ import { type ErrorLists, listsAt } from '../../../../formats/node-errors.ts'
 import { areLinked } from '../../placement/sides.ts'
 import { firstClaimants } from '../../succession.ts'
 import { electionRefusal, hasRestarted, logIsShort, successorsIn } from '../eligibility/electable.ts'
-import { whyFrozen } from '../eligibility/freeze.ts'
+import { unconfirmedRefusal, whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { permissionsInForce } from '../eligibility/permissions.ts'
@@ -226,8 +226,11 @@ function absenceOf(registry: FoundedRegistry, hearing: Hearing, node: NodeId, no
 }
 
 /** Why no node could be granted the mastership now. */
-function blockers(registry: FoundedRegistry, hearing: Hearing, { now, wallClock }: RegistryContext): readonly string[] {
-  const found: string[] = []
+function blockers(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+  const { now, wallClock } = context
+  const found = registry.syncSet.flatMap((node) =>
+    hearing.reports.get(node)?.mayBeRemoved ? (unconfirmedRefusal(registry, hearing, node, context)?.why ?? []) : [],
+  )
   const still = whyFrozen(registry)
   if (still !== null) found.push(`the registry is frozen or being restored (${still})`)
   const pause = pauseAt(registry, wallClock)

@@ -35,7 +35,7 @@ export const RESTORING: { readonly [Name in 'freeze' | 'fence']: Cell<Created, N
     if (registry.status === 'unfounded' || whyFrozen(registry) !== null)
       return restoreWithout(state, nodes, context.now)
     const unknown = nodes.find((node) => !registry.nodes.has(node))
-    if (unknown !== undefined) return refuse('UNKNOWN_NODE', `${unknown} has never registered`)
+    if (unknown !== undefined) return refuse('BAD_REQUEST', `no node knows ${unknown}: check the name`)
     const promised = registry.promised && { promised: registry.promised.filter((node) => !nodes.includes(node)) }
     const all = [...new Set([...fencedNodes(registry, state.hearing, context), ...nodes])]
     return change(registry, 'fencing-confirmed', {
@@ -54,6 +54,8 @@ function restoreWithout(
   const fenced = [...new Set([...(state.registry.restore?.fenced ?? []), ...nodes])]
   const { present, away } = rollCall(state, now)
   if (present.length === 0) return refuse('BAD_REQUEST', 'no node has a session: start those that are left')
+  const unknown = nodes.find((node) => !away.includes(node) && !state.registry.nodes.has(node))
+  if (unknown !== undefined) return refuse('BAD_REQUEST', `no node knows ${unknown}: check the name`)
   const missing = away.filter((node) => !fenced.includes(node) && !present.includes(node))
   if (missing.length > 0)
     return refuse(

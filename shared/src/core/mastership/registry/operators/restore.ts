@@ -103,12 +103,14 @@ export function endOf(before: Created) {
     } as const
   }
   const best = bestOf(before, restore)
-  const promised = [...restore.shown.keys()].sort()
+  const nodes = [...restore.shown.keys()].sort()
+  // A node of 0.6.0 does not always tell how far its copies reach, so no master may wait for that.
+  const promised = nodes.filter((node) => restore.shown.get(node)!.memory?.isCurrent !== undefined)
   const registry: Created = {
     ...(best === null ? { ...before, version, restore: null } : adopt(before, restore, best)),
     promised,
   }
-  const answered = `${named(promised)} answered${restore.fenced?.length ? `, and an operator has fenced ${named(restore.fenced)}` : ''}`
+  const answered = `${named(nodes)} answered${restore.fenced?.length ? `, and an operator has fenced ${named(restore.fenced)}` : ''}`
   const doubt = best?.lost.length ? `${named(best.lost)} may have had a later grant` : best?.conflict
   const outcome =
     best === null
