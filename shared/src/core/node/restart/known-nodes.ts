@@ -51,12 +51,12 @@ export function knowsMoreNodes(state: NodeState): boolean {
   return knownNodes(state).some((node) => !role.required.syncSet.includes(node))
 }
 
-/** The known and the linked nodes that have not told this process yet that they have no higher token. */
+/** The known and the linked nodes that have not told this process yet that they have no higher token. One with an empty log cannot tell. */
 export function unheardNodes(state: NodeState): readonly NodeId[] {
   const { election, guard } = state
   const linked = [...election.peers.keys()].filter((node) => !election.revoked.has(node))
   return [...new Set([...knownNodes(state), ...linked])].filter((node) => {
     const said = election.peers.get(node)?.heartbeat
-    return said == null || compareTokens(said.token, guard.token) > 0
+    return said == null || said.durableIndex === 0 || compareTokens(said.token, guard.token) > 0
   })
 }
