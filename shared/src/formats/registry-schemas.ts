@@ -11,7 +11,7 @@ export const orderViewSchema = z.object({
   why: id.why,
 })
 
-export const quarantineViewSchema = z.object({
+const quarantineViewSchema = z.object({
   node: id.nodeId,
   order: id.nonce,
   cause: z.enum(['threshold', 'operator']),
@@ -21,7 +21,7 @@ export const quarantineViewSchema = z.object({
   verified: id.count.nullable(),
 })
 
-export const switchoverViewSchema = z.object({
+const switchoverViewSchema = z.object({
   id: id.nonce,
   to: id.nodeId.nullable(),
   by: id.why,
@@ -37,7 +37,7 @@ export const lastCleanSchema = z.object({
   syncSet: id.nodeIds,
   short: id.nodeIds.optional(),
   lengths: z
-    .array(z.tuple([id.nodeId, id.count]))
+    .array(z.object({ node: id.nodeId, length: id.count }))
     .max(LIMITS.nodesPerCluster)
     .optional(),
   unheard: id.nodeIds.optional(),

@@ -93,7 +93,7 @@ export interface LastClean {
   /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). They must be read too, but end no recovery alone. */
   readonly short?: readonly NodeId[] | undefined
   /** EL6: how long the logs of the sync set were. A shorter one is from an old disk. */
-  readonly lengths?: readonly (readonly [NodeId, number])[] | undefined
+  readonly lengths?: readonly { readonly node: NodeId; readonly length: number }[] | undefined
   /** RC3: the arbiter has not heard these logs to their end, so it cannot tell whether they are from old disks. */
   readonly unheard?: readonly NodeId[] | undefined
   /** RG13: an operator has fenced a node that may have had later votes, so there is no fallback. */

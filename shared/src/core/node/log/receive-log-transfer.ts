@@ -76,7 +76,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   // The arbiter has not found this log short, because its node had not reported. So it must not count as read.
   const isOld =
     clean.syncSet.includes(from) &&
-    clean.lengths?.some(([node, length]) => node === from && incoming.end.index < length)
+    clean.lengths?.some(({ node, length }) => node === from && incoming.end.index < length)
   if (message.last && isOld) releaseSender(step, from)
   else if (message.last) readLog(step, from, incoming.contents, clean)
   else sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })

@@ -67,7 +67,7 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   const lengths = registry.syncSet.flatMap((node) => {
     const seen = newestOf(registry.acknowledged.get(node), hearing.reports.get(node)?.acknowledged)
     return node !== claim.node && seen && sameToken(seen.token, registry.lastGrant)
-      ? [[node, seen.durableIndex] as const]
+      ? [{ node, length: seen.durableIndex }]
       : []
   })
   const known = { ...(lengths.length > 0 && { lengths }), ...(unheard.length > 0 && { unheard }) }

@@ -64,7 +64,7 @@ function proves(shown: Shown | undefined): boolean {
 export function operatorNeeded(registry: Created, restore: Restore): string | null {
   const best = bestOf(registry, restore)
   const goOn = `Otherwise run baton recovery continue ${registry.cluster}`
-  if (best === null) return `No node knows a grant. Start a node that has its disk. ${goOn}`
+  if (best === null) return `No node that answers has its disk. Start one that has. ${goOn}`
   if (best.conflict !== null) return `All nodes answer, but ${best.conflict}. ${goOn}`
   const revoked = best.lost.filter((node) => !restore.shown.has(node))
   if (revoked.length > 0) return awaiting(revoked)

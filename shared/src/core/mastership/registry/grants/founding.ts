@@ -32,7 +32,12 @@ export function registerBeforeFounding(
   const isFounder = member.node === founder
   // The node shows its grant only after this step, and a further node may register before that.
   if (hasGrant && generation === 0)
-    return contradicted(isFounder ? noted : added, member.node, 'it has a grant, but this registry is empty', null)
+    return contradicted(
+      isFounder ? noted : added,
+      member.node,
+      'it knows of an earlier master, but this registry is empty',
+      null,
+    )
   return foundIfDue(isFounder ? noted : added, context)
 }
 
