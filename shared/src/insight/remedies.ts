@@ -202,5 +202,7 @@ function overrideOf(facts: ClusterFacts, needsFencing: boolean): Step | null {
   if (nodes.some((node) => hasAlert(node, 'recovery-stuck'))) return operate(cluster, 'recovery continue')
   const waiting = nodes.find(({ waits }) => waits !== undefined && waits.recovery !== 'automatic')
   if (waiting?.waits?.recovery === 'signer') return runOn(waiting.node, CONFIRM_SIGNER)
+  // A fence ends no recovery that has begun.
+  if (waiting?.waits?.kind === 'recovery') return operate(cluster, 'recovery continue')
   return needsFencing || (waiting !== undefined && !isFenced) ? fenceCommand(facts) : null
 }

@@ -55,13 +55,14 @@ export async function continueWithout(cluster: string, given: OperationOptions):
   })
 }
 
-function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies }: Inventory): string {
-  const logs = lastClean === null ? syncSet : [...lastClean.syncSet, ...(lastClean.short ?? [])]
+function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies, tips }: Inventory): string {
+  const marked = lastClean === null ? syncSet : [...lastClean.syncSet, ...(lastClean.short ?? [])]
+  const away = marked.filter((node) => !tips.some((tip) => tip.node === node))
   const last = reachable(0, copies)
   return [
     `${cluster} will vote again without what it has lost.`,
     `Blocks at stake: all after block ${last}. If enough members do this, they are given up, with their changes of the members, although clients were told that they are decided.`,
-    `Votes at stake: those after block ${last} that only a lost or old log${logs.length === 0 ? '' : ` of ${logs.join(', ')}`} had. ${cluster} first adopts those that the other members hold, and may contradict the rest.`,
+    `Votes at stake: those after block ${last} that only ${away.length === 0 ? '' : `${away.join(', ')} or `}an emptied or old disk had. ${cluster} first adopts those that the other members hold, and may contradict the rest.`,
     'If the lost nodes can be started again with their disks, do that instead: then nothing is lost.',
   ].join('\n')
 }

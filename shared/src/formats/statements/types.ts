@@ -165,7 +165,7 @@ export interface Claim {
   readonly signs?: true | undefined
   /** SG9: a signer that needs no operator, because it can fence its earlier masters and its engine's chain goes on. */
   readonly fences?: true | undefined
-  /** RG8: the node has lost its master no later than its arbiter, so it may have been removed unknowingly. */
+  /** RG8: the node has lost its master and its arbiter together, so it may have been removed unknowingly. */
   readonly mayBeRemoved?: true | undefined
   /** PO4: the newest policy that the claimant has. Missing: it knows no change. */
   readonly policy?: { readonly sequence: number; readonly durability: ClusterPolicy['durability'] } | undefined

@@ -9,6 +9,7 @@ import { entryOf } from '../../chain/blocks/tokens.ts'
 import { NO_TOKEN } from '../../mastership/election/known.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { isGivenUp, isLeading, type NodeState, tipHeight } from '../state.ts'
+import { isVoter } from '../voters.ts'
 
 const TELL_MS = 1_000
 /** Outlasts a restart of the node that has told. */
@@ -86,9 +87,10 @@ export function unheardPromises(state: NodeState): readonly NodeId[] {
   return promisedNodes(state).filter((node) => node !== config.node && !revoked.has(node) && !isHeard(node))
 }
 
+/** An observer decides no block, and no block names it. */
 function promisedNodes(state: NodeState): readonly NodeId[] {
   const { view } = state.election
-  return view?.promised && namedToken(state).generation < view.generation ? view.promised : []
+  return view?.promised && namedToken(state).generation < view.generation && isVoter(state) ? view.promised : []
 }
 
 /** Only an operator lets a master begin the chain again. After a restore, the master of the last block goes on: it has not stopped, or has waited at its restart. */

@@ -6,7 +6,6 @@ import type { Refusal, RegistryContext, RegistryEvidence, RegistryStep } from '.
 import { changed, eventOf, followedBy } from '../outcome.ts'
 import type { Created, FoundedRegistry, Hearing } from '../types.ts'
 import { refusal } from './electable.ts'
-import { permissionsInForce } from './permissions.ts'
 import { restoreWaits } from './restore-best.ts'
 
 /** Why the registry decides nothing about the mastership: it is frozen or being restored. Null: it decides. */
