@@ -53,8 +53,10 @@ export function unconfirmedRefusal(
 ): Refusal | null {
   const { master, acknowledged, policy } = registry
   const isAlone = node !== master && [...hearing.sessions.keys()].every((one) => one === node)
-  if (!isAlone || !acknowledged.get(master)?.isOpen || permissionsInForce(registry, hearing, context).fenced)
-    return null
+  // Every node has answered a restore, or was fenced.
+  const isRestored = registry.generation > registry.lastGrant.generation
+  if (!isAlone || isRestored || !acknowledged.get(master)?.isOpen) return null
+  if (fencedNodes(registry, hearing, context).includes(master)) return null
   const why = `${node} has lost ${master} and the control plane at once, so no node can confirm that it is still a standby. Start another node, or switch ${master} off and run: baton fence ${master}`
   return refusal('NOT_ELECTABLE', why, policy.masterTtlMs)
 }

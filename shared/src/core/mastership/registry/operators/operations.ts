@@ -52,10 +52,20 @@ function restoreWithout(
   now: Instant,
 ): Ruling {
   const fenced = [...new Set([...(state.registry.restore?.fenced ?? []), ...nodes])]
-  const { present, away } = rollCall(state, now)
+  const { present, away, restore } = rollCall(state, now)
   if (present.length === 0) return refuse('BAD_REQUEST', 'no node has a session: start those that are left')
   const unknown = nodes.find((node) => !away.includes(node) && !state.registry.nodes.has(node))
   if (unknown !== undefined) return refuse('BAD_REQUEST', `no node knows ${unknown}: check the name`)
+  const { founder, status } = state.registry
+  if (
+    status === 'unfounded' &&
+    nodes.includes(founder) &&
+    [...restore.shown.values()].every(({ grant }) => grant === null)
+  )
+    return refuse(
+      'BAD_REQUEST',
+      `no node knows a grant, so only ${founder} can begin: start it with its key on another host`,
+    )
   const missing = away.filter((node) => !fenced.includes(node) && !present.includes(node))
   if (missing.length > 0)
     return refuse(
