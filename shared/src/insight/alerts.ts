@@ -307,7 +307,7 @@ const TABLE = {
     traits: ['own-problem'],
     fix: ['decide'],
     meaning: 'The registry grants nothing.',
-    remedy: '[Restore the registry](operate/restore.md).',
+    remedy: '[Restore the registry](operate/recovery.md#the-control-plane).',
   },
   paused: {
     health: 'warning',
@@ -487,9 +487,9 @@ const TABLE = {
     blocksHome: false,
     fix: ['decide'],
     meaning:
-      'The chain has [forked](storage/copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](operate/restarts.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
+      'The chain has [forked](storage/copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](operate/recovery.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
     remedy:
-      'Delete and rebuild nothing yet. If the message names no fork, see [when the histories differ](operate/restarts.md#when-the-histories-differ).',
+      'Delete and rebuild nothing yet. If the message names no fork, see [when the histories differ](operate/recovery.md#when-the-histories-differ).',
   },
   'activation-stuck': {
     ...stuck('this observer was promoted, but does not get its vote'),
@@ -629,7 +629,7 @@ const TABLE = {
     ...FAULT,
     fix: ['decide'],
     meaning: 'The recovery cannot end, and the chain has stalled.',
-    remedy: '[Master and standby are both lost](operate/restarts.md#master-and-standby-are-both-lost).',
+    remedy: '[Master and standby are both lost](operate/recovery.md#master-and-standby).',
   },
   'recovery-fallback': {
     ...URGENT,
@@ -637,13 +637,13 @@ const TABLE = {
     fix: [],
     meaning:
       'A master went on without some logs, or a node has found [later blocks](storage/copies.md) than any database has. With an old disk, the member may contradict a vote.',
-    remedy: '[Check the disks](operate/restarts.md#a-fallback).',
+    remedy: '[Check the disks](operate/recovery.md#a-fallback).',
   },
   'differs-from-network': {
     ...FAULT,
     fix: ['rebuild', 'decide'],
     meaning:
-      'The node computed another result than the network, or has blocks that the network has [given up](operate/restarts.md#give-up-blocks).',
+      'The node computed another result than the network, or has blocks that the network has [given up](operate/recovery.md#give-up-blocks).',
     remedy:
       'Correct its program if that is the cause, then [rebuild it](network/nodes.md#rebuild-a-node), unless it is repairing itself. A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },

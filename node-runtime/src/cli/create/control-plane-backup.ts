@@ -10,6 +10,6 @@ export async function backup(data: string, { out, json }: Options['controlPlane'
   if (json) printJson({ out, databases })
   else
     print(
-      `${databases} databases copied to ${out}. Not in it: the authority's key, which a restore needs. The copy grants nothing until it is restored: docs/operate/restore.md`,
+      `${databases} databases copied to ${out}. Not in it: the authority's key, which a restore needs. The copy grants nothing until it is restored: docs/operate/recovery.md#the-control-plane`,
     )
 }

@@ -48,6 +48,6 @@ export async function checkOthersSuffice(engine: CometbftConfig): Promise<void> 
   if (status === null || !(await isIndispensable(rpcOf(engine), status.validator).catch(() => false))) return
   throw refusal(
     `the validator has a third of the power or more, so without its vote the chain would stay at height ${status.height} for good`,
-    'start the lost host, or add --signed-up-to: see docs/operate/restarts.md#if-the-chain-needs-the-validator',
+    'start the lost host, or add --signed-up-to: see docs/operate/recovery.md#if-the-chain-needs-the-validator',
   )
 }
