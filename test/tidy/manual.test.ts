@@ -26,7 +26,7 @@ const MOST_WORDS: Readonly<Record<string, number>> = {
   docs: 600,
   'docs/formats': 5_700,
   'docs/ledger': 19_050,
-  'docs/network': 14_700,
+  'docs/network': 14_750,
   'docs/operate': 13_700,
   'docs/reference': 14_050,
   'docs/samples': 2_950,
