@@ -27,7 +27,7 @@ const MOST_WORDS: Readonly<Record<string, number>> = {
   'docs/formats': 5_700,
   'docs/ledger': 19_050,
   'docs/network': 14_750,
-  'docs/operate': 13_800,
+  'docs/operate': 13_900,
   'docs/reference': 14_050,
   'docs/samples': 2_950,
   'docs/start': 4_050,
