@@ -8,19 +8,27 @@ import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { Random } from '../../support/world/random.ts'
 import type { Stage } from '../faults/stage.ts'
 import type { Stuck } from '../run/liveness.ts'
+import { playDisaster } from './disasters.ts'
 import { HISTORIES, MISHAPS } from './mishaps.ts'
-import { CLUSTER, Ended, Play } from './play.ts'
+import { Ended, Play } from './play.ts'
 import { SCENES } from './scenes.ts'
 import type { Move, Plot } from './spec.ts'
 
 export function restoreAndJudge(stage: Stage, seed: number, plot: Plot, broke: () => boolean): Stuck | null {
-  const play = new Play(stage, new Random(seed * 16 + 14), broke)
+  const random = new Random(seed * 16 + 14)
+  const plays = stage.world.clusters.map(({ cluster }) => new Play(stage, random, broke, cluster))
+  const play = plays[0]!
   try {
+    if (plot.disaster !== undefined) {
+      playDisaster(plays, plot.disaster)
+      return null
+    }
     play.demand('the cluster starts', () => play.isWhole())
     for (const host of play.hosts) host.address = play.deciding
     play.run(300)
     if (plot.scene !== undefined) SCENES[plot.scene].play(play)
-    for (const move of plot.moves) if (play.hosts.length === stage.world.nodesOf(CLUSTER).length) makeMove(play, move)
+    for (const move of plot.moves)
+      if (play.hosts.length === stage.world.nodesOf(play.cluster).length) makeMove(play, move)
     if (plot.scene === undefined && play.hosts.length > play.nodesNeeded) HISTORIES.failover(play)
     else if (plot.scene === undefined) play.demandVote('the last nodes vote')
     return null

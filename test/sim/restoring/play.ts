@@ -1,4 +1,4 @@
-/** What a script does to the first cluster of a world, and what it demands of it. */
+/** What a script does to one cluster of a world, and what it demands of it. */
 import type { ClusterId } from '@baton/shared/base/ids'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import type { EdgeAuthority } from '../../support/world/authority.ts'
@@ -7,7 +7,6 @@ import type { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import type { Stage } from '../faults/stage.ts'
 
-export const CLUSTER = 'c1' as ClusterId
 const WITHIN_MS = 45_000
 const LOOK_MS = 50
 
@@ -18,6 +17,7 @@ export class Play {
   readonly stage: Stage
   readonly world: World
   readonly random: Random
+  readonly cluster: ClusterId
   /** Without those that are lost for good. */
   hosts: readonly Host[]
   /** The manual leaves the next restore to an operator. */
@@ -26,16 +26,17 @@ export class Play {
   mayEndRecovery = false
   readonly #broke: () => boolean
 
-  constructor(stage: Stage, random: Random, broke: () => boolean) {
+  constructor(stage: Stage, random: Random, broke: () => boolean, cluster: ClusterId) {
+    this.cluster = cluster
     this.stage = stage
     this.world = stage.world
     this.random = random
-    this.hosts = stage.world.nodesOf(CLUSTER)
+    this.hosts = stage.world.nodesOf(cluster)
     this.#broke = broke
   }
 
   get deciding(): EdgeAuthority {
-    return this.world.authorities.get(CLUSTER) as EdgeAuthority
+    return this.world.authorities.get(this.cluster) as EdgeAuthority
   }
 
   get registry(): FoundedRegistry {
@@ -73,7 +74,7 @@ export class Play {
     const [since, signed] = [world.now, world.submit(this.master.node, 'demanded')]
     const isDone = () => {
       world.resubmit(signed)
-      return world.acknowledged.has(signed.id) && world.watch.votedAt.get(CLUSTER)! > since
+      return world.acknowledged.has(signed.id) && world.watch.votedAt.get(this.cluster)! > since
     }
     this.demand(what, isDone, withinMs)
   }

@@ -1,7 +1,8 @@
-/** The network and the plot of a seed whose first cluster moves between control planes (RG13). */
+/** The network and the plot of a seed whose first cluster moves between control planes (RG13), or whose members lose disks and registries at once. */
 import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import { Random } from '../../support/world/random.ts'
 import { drawRules, type RunSpec } from '../run/spec.ts'
+import { type Disaster, drawDisaster } from './disaster-spec.ts'
 import { HISTORIES, MISHAPS } from './mishaps.ts'
 import { SCENES } from './scenes.ts'
 
@@ -17,6 +18,7 @@ export interface Move {
 
 export interface Plot {
   readonly moves: readonly Move[]
+  readonly disaster?: Disaster
   readonly scene?: keyof typeof SCENES
 }
 
@@ -51,7 +53,7 @@ export function drawRestoringSpec(seed: number): RunSpec {
   const nodes = clusters === 4 ? 2 : random.pick([2, 3, 3])
   return {
     seed,
-    plot: { moves },
+    plot: seed % 2 === 0 ? { moves: [], disaster: drawDisaster(seed, clusters) } : { moves },
     clusters,
     nodes,
     ...drawRules(seed, clusters),

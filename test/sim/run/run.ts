@@ -110,6 +110,8 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     audit: spec.missedInARow === undefined ? {} : { missedInARow: spec.missedInARow },
   })
   const start = world.now
+  const { consent } = world.watch
+  consent.isJudged = spec.plot !== undefined
   traitors.enter(world)
   setClocks(world, spec)
   const stage = new Stage(world, spec.downMax)
@@ -182,6 +184,9 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     strikes: Object.fromEntries(stage.strikes),
     reached: {
       ...Object.fromEntries(trace.reached),
+      ...(consent.forgotten.blocks > 0 && { 'limit: every party has forgotten a block': 1 }),
+      ...(consent.forgotten.acts > 0 && { 'limit: every party has forgotten a vote': 1 }),
+      ...(consent.consented.blocks > 0 && { 'blocks given up with consent': 1 }),
       ...(retention.dropped > 0 && { 'blocks dropped': retention.dropped }),
       ...(retention.keptLastCopy > 0 && { 'last copy kept': retention.keptLastCopy }),
       ...(retention.taken > 0 && { 'state taken after dropped blocks': retention.taken }),

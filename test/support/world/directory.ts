@@ -113,6 +113,13 @@ export class WorldDirectory {
     for (const master of this.#masters.values()) this.#step(master)
   }
 
+  /** Loses its disk. The members must not have changed. */
+  wipe(): void {
+    this.#masters.clear()
+    this.#orderOnDisk = null
+    this.restart()
+  }
+
   /** An authority has made a grant. This message is never lost, but may arrive out of order. */
   learn({ credential }: RegistryView): void {
     const grant = openCredential(credential)?.grant

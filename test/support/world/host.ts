@@ -110,6 +110,10 @@ export class Host {
   emptied = false
   /** How often the disk was put back, emptied or damaged. */
   lostDisks = 0
+  /** Each disk that an older copy has replaced, and that copy. */
+  readonly rollbacks: { readonly lost: MemoryDisk; readonly put: MemoryDisk }[] = []
+  /** RT11: a folder with the blocks of this disk. It outlasts the loss of the host's own disk. */
+  archive: MemoryDisk | null = null
   /** The last entry that a replaced disk had. Its acknowledgement may still be under way. */
   #forgotUpTo = 0
   /** The highest token that a replaced disk had. */
@@ -213,6 +217,7 @@ export class Host {
     this.#forgotUpTo = Math.max(this.#forgotUpTo, this.#lastIndex())
     const promised = this.disk.own?.token ?? NO_TOKEN
     if (compareTokens(promised, this.#forgotUnder) > 0) this.#forgotUnder = promised
+    if (disk.own !== null) this.rollbacks.push({ lost: this.disk, put: disk })
     this.disk = disk.copy()
     this.policies = new Map()
     this.proofs = []

@@ -8,6 +8,7 @@ import type { RecoveredBy, RegistryInput } from '@baton/shared/core/mastership/r
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
+import type { LogEntry } from '@baton/shared/formats/log/types'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene, SignedAct } from './scene.ts'
@@ -49,12 +50,7 @@ export class RecoveryEnds {
     const send = sent.findLast((one) => one.kind === 'recovered')
     if (send?.by.kind !== 'log') return
     const written = write.flatMap((one) => (one.kind === 'entry' ? [one.entry] : []))
-    const acts = new Set<string>()
-    for (const entry of [...disk.entries, ...written]) {
-      const content = entry.kind === 'vote' || entry.kind === 'proposal' ? contentOf(entry) : null
-      if (content?.kind === 'vote') acts.add(textOf(describeVote(cluster, content)))
-      if (content?.kind === 'proposal') acts.add(textOf(describeProposal(cluster, content)))
-    }
+    const acts = actsIn(cluster, [...disk.entries, ...written])
     const { token } = send
     this.#said.set(`${cluster} ${formatToken(token)}`, { token, tip: state.chain.tip.height, acts })
   }
@@ -101,10 +97,21 @@ export function signedAct(token: Token, unsigned: UnsignedAct): SignedAct {
   return { cluster, token, height, ...described }
 }
 
+/** The votes and proposals in these entries, as `textOf` describes them. */
+export function actsIn(cluster: ClusterId, entries: readonly LogEntry[]): ReadonlySet<string> {
+  const acts = new Set<string>()
+  for (const entry of entries) {
+    const content = entry.kind === 'vote' || entry.kind === 'proposal' ? contentOf(entry) : null
+    if (content?.kind === 'vote') acts.add(textOf(describeVote(cluster, content)))
+    if (content?.kind === 'proposal') acts.add(textOf(describeProposal(cluster, content)))
+  }
+  return acts
+}
+
 type Described = Pick<SignedAct, 'place' | 'value'>
 type Placed = { readonly height: number; readonly round: number; readonly block: string | null }
 
-function describeVote(cluster: ClusterId, { height, round, type, block }: Placed & { type: string }): Described {
+export function describeVote(cluster: ClusterId, { height, round, type, block }: Placed & { type: string }): Described {
   return { place: `${cluster} ${height}/${round} ${type}`, value: String(block) }
 }
 
@@ -113,7 +120,7 @@ function describeProposal(cluster: ClusterId, proposal: Placed & { validRound: n
   return { place: `${cluster} ${height}/${round} proposal`, value: `${block} from ${validRound}` }
 }
 
-function textOf({ place, value }: Described): string {
+export function textOf({ place, value }: Described): string {
   return `${place} as ${value}`
 }
 

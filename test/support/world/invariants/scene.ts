@@ -37,6 +37,8 @@ export type InvariantName =
   | 'RT1 a node keeps what it must'
   | 'RT6 the last copy of a block stays'
   | 'AR1 a block stays until it is archived'
+  | 'no acknowledged block is replaced without consent'
+  | 'no vote is contradicted without consent'
   | 'one block per height'
   | 'one result per height'
   | 'an acknowledged transaction stays in the chain'
