@@ -1,6 +1,6 @@
 /** Carries out the commands of scenarios on a world. Each command is a line of plain words. */
 
-import { type ClusterId, formatToken, type Generation, type NodeId, type UnixMs } from '@baton/shared/base/ids'
+import { type ClusterId, formatToken, type NodeId, type UnixMs } from '@baton/shared/base/ids'
 import { whyFrozen } from '@baton/shared/core/mastership/registry/eligibility/freeze'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
@@ -218,10 +218,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     if (stage.backup === null) throw new Error('make a backup first')
     stage.authority.restore(stage.backup)
   },
-  'raise-generation': (stage, [to]) => {
-    stage.operate({ act: 'raise-generation', generation: Number(to) as Generation, bars: [], orders: [] })
-  },
-  'accept-incomplete-restore': (stage) => stage.operate({ act: 'accept-incomplete-restore' }),
+  fence: (stage, nodes) => stage.operate({ act: 'fence', nodes: nodes as NodeId[] }),
   switchover: (stage, [node = '']) =>
     stage.operate({ act: 'switchover', id: 'switchover-1', to: node as NodeId, at: 0 as never }),
   clear: (stage, [node = '']) => stage.operate({ act: 'clear', node: node as NodeId }),

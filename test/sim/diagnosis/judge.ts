@@ -1,6 +1,6 @@
 /** DG2, DG4, EL4: compares the diagnosis with the true faults of a seed, and follows its advice. */
 
-import type { Generation, UnixMs } from '@baton/shared/base/ids'
+import type { UnixMs } from '@baton/shared/base/ids'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import type { Step } from '@baton/shared/formats/remedy'
 import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
@@ -235,8 +235,6 @@ class Judge implements Verdict {
     const all = this.#wreck.hosts.map(({ node }) => node)
     if (act === 'start')
       for (const node of on.length > 0 ? on : all) start(this.#wreck, this.#world.host(node), this.#random)
-    else if (step.kind === 'act' && step.what?.includes('operate/restore') && this.#frozen().length > 0)
-      this.#frozen()[0]!.operate({ act: 'raise-generation', generation: 1 as Generation, bars: [], orders: [] })
     else if (act === 'start-control-plane') this.#world.mendEdge()
     else if (act === 'fix-network') this.#wreck.mendLinks(on.length === 0 ? undefined : on)
     else this.#fail('effective', `the advice fits no fault: ${JSON.stringify(step)}`)

@@ -169,7 +169,6 @@ function openDaemon(world: World, host: Host, controlPlaneSite: string) {
       links,
       authorityConnected: host.session !== null,
       frozen: host.session === null ? null : (world.authorities.get(host.cluster)!.view()?.frozen ?? null),
-      isFrozenByOperator: world.authorities.get(host.cluster)!.view()?.isFrozenByOperator === true,
       authorityRefuses: null,
       revoked: null,
       chainAlert: chain.alert(),

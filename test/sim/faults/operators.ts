@@ -1,8 +1,10 @@
 /** Actions of operators: orders against a node, lifted bars, pauses (RG9, RG10). */
 
-import type { ClusterId, Generation, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/base/ids'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { WorldAuthority } from '../../support/world/authority.ts'
+import { advisedFence, fenceDeadHosts } from '../../support/world/fencing.ts'
+import { isFrozen } from '../../support/world/invariants/scene.ts'
 import type { Random } from '../../support/world/random.ts'
 import type { Fault, Stage } from './stage.ts'
 
@@ -24,7 +26,7 @@ export const fencingFaults = {
     strike: (stage, random) => {
       const { cluster } = stage.victim(random)
       if (stage.world.engines === null || stage.world.masterOf(cluster) !== null) return null
-      stage.world.authorities.get(cluster)!.operate({ act: 'confirm-fenced' })
+      fenceDeadHosts(stage.world, stage.world.authorities.get(cluster)!)
       return cluster
     },
   },
@@ -80,53 +82,27 @@ export const operatorFaults = {
       const atFounding = stage.backups.get(authority.cluster)
       stage.backups.set(authority.cluster, backup)
       if (atFounding === undefined) return `a backup of ${authority.cluster}`
-      if (!restoreFrom(stage, authority, atFounding, random.between(10, 3_000), random)) return null
+      if (!restoreFrom(stage, authority, atFounding, random)) return null
       return `the registry of ${authority.cluster} from an earlier time`
     },
   },
 } satisfies Record<string, Fault>
 
-/**
- * RG8: restores the registry from `backup`. After `raiseMs` its operator raises the generation and repeats the orders
- * given since the backup. Returns false when there was nothing to forget.
- */
-export function restoreFrom(
-  stage: Stage,
-  authority: WorldAuthority,
-  backup: Registry,
-  raiseMs: number,
-  random: Random,
-): boolean {
-  // MJ1: there is no authority storage.
+/** RG8: restores the registry from `backup`. Returns false when the cluster has no such storage (MJ1). */
+export function restoreFrom(stage: Stage, authority: WorldAuthority, backup: Registry, random: Random): boolean {
   if (authority.arbiter === 'majority') return false
-  const latest = authority.backup()
   authority.restore(backup)
-  return raiseAfter(stage, authority, latest, raiseMs, random)
+  fenceLater(stage, authority, random)
+  return true
 }
 
-/**
- * RG8: after `raiseMs` the operator raises the generation of a frozen registry and repeats the orders that `latest`
- * has. Returns false when the registry was never created.
- */
-export function raiseAfter(
-  stage: Stage,
-  authority: WorldAuthority,
-  latest: Registry,
-  raiseMs: number,
-  random: Random,
-): boolean {
-  const { registry } = authority.state
-  if (registry.status === 'absent' || latest.status === 'absent') return false
-  const bars = [...latest.bars]
-  const orders = latest.status === 'founded' ? [...latest.orders] : []
-  const generation = (Math.max(registry.generation, latest.generation) + 1) as Generation
-  stage.during(raiseMs, () => {
-    authority.operate({ act: 'raise-generation', generation, bars, orders })
-    // Then the operator stops waiting for nodes that have not come back.
-    stage.world.after(random.pick([4_000, 20_000]), () => {
-      if (authority.state.registry.status === 'absent' || authority.state.registry.restore === null) return
-      authority.operate({ act: 'accept-incomplete-restore' })
-    })
-  })
-  return true
+/** RG13: after a while, the operator of a registry that is still frozen follows its advice. */
+export function fenceLater({ world }: Stage, authority: WorldAuthority, random: Random): void {
+  const look = () => {
+    if (!isFrozen(authority.state.registry)) return
+    const action = advisedFence(world, authority)
+    if (action !== null) authority.operate(action)
+    world.after(4_000, look)
+  }
+  world.after(random.pick([4_000, 20_000]), look)
 }

@@ -1,7 +1,7 @@
 /** Sequences of faults: situations that single faults rarely produce. */
 import { masterAndStandby, syncSetOf } from './cast.ts'
 import { mayForget } from './disks.ts'
-import { raiseAfter, restoreFrom } from './operators.ts'
+import { fenceLater, restoreFrom } from './operators.ts'
 import type { Fault } from './stage.ts'
 
 /** Time for a cluster to switch or to change its sync set. */
@@ -115,7 +115,7 @@ export const sequenceFaults = {
           stage.during(aloneMs, () => {
             for (const { node } of cluster) world.mendEdge(node)
           })
-          restoreFrom(stage, authority, backup, 10, random)
+          restoreFrom(stage, authority, backup, random)
         }),
       )
       return `the registry of ${master.cluster}, ${standby.node} heard first`
@@ -131,13 +131,9 @@ export const sequenceFaults = {
       const authority = stage.world.authorities.get(master.cluster)!
       // MJ1: arbiter nodes are not asked to show what they hold, so this would end with held entries given up although no disk was lost.
       if (authority.arbiter === 'majority') return null
-      const [diesAfter, deadFor, raiseAfterMs] = [
-        random.between(10, 500),
-        random.between(1_000, 6_000),
-        random.between(2_000, 6_000),
-      ]
+      const [diesAfter, deadFor] = [random.between(0, 300), random.between(1_000, 6_000)]
       authority.operate({ act: 'freeze' })
-      raiseAfter(stage, authority, authority.backup(), raiseAfterMs, random)
+      fenceLater(stage, authority, random)
       stage.soon(diesAfter, () => {
         if (stage.mayFail(master)) stage.kill(master, deadFor)
       })

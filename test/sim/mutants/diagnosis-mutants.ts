@@ -19,7 +19,7 @@ export const DIAGNOSIS_MUTANTS = [
     'old-registry-believed',
     'A registry from a backup says who is master.',
     '../../../node-runtime/src/operator/console/local/merge.ts',
-    '{ ...later, frozen, ...(isFrozenByOperator && { isFrozenByOperator }), version }',
+    '{ ...later, frozen, version }',
     'best',
   ),
   caughtBy(

@@ -90,9 +90,8 @@ function loseDisks(play: Play, { disks, archive, registry }: Loss, copies: Reado
 function loseRegistry(play: Play, loss: Loss, copy: Play['registry'], { startMs }: Disaster): EdgeAuthority {
   const { world, random, deciding } = play
   if (loss.registry === 'kept') return deciding
-  const frozen = { frozen: 'it is a backup', restoresItself: true } as const
   const to = deciding.another(
-    loss.registry === 'backup' ? { ...copy, ...frozen, version: (copy.version + 1) as Version } : null,
+    loss.registry === 'backup' ? { ...copy, frozen: 'it is a backup', version: (copy.version + 1) as Version } : null,
   )
   const move = () => {
     play.stopAllBut(to)

@@ -3,6 +3,7 @@ import { sameToken, type Version } from '@baton/shared/base/ids'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
 import type { EdgeAuthority } from '../../support/world/authority.ts'
 import { describeRegistry, describeWorld } from '../../support/world/checks.ts'
+import { advisedFence } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { Random } from '../../support/world/random.ts'
@@ -10,6 +11,7 @@ import type { Stage } from '../faults/stage.ts'
 import type { Stuck } from '../run/liveness.ts'
 import { playDisaster } from './disasters.ts'
 import { HISTORIES, MISHAPS } from './mishaps.ts'
+import { operate } from './operator.ts'
 import { Ended, Play } from './play.ts'
 import { SCENES } from './scenes.ts'
 import type { Move, Plot } from './spec.ts'
@@ -54,9 +56,9 @@ function makeMove(play: Play, move: Move): void {
   const isRestored = () => play.deciding === last && !isFrozen(last.state.registry)
   play.run(500)
   if (play.needsOperator && !play.run(1_000, isRestored)) {
-    stage.told('acceptIncomplete', `of ${play.hosts.map(({ node }) => node)}`)
     play.stopAllBut(last)
-    last.operate({ act: 'accept-incomplete-restore' })
+    play.run(6_000, () => advisedFence(play.world, last) !== null)
+    operate(play, advisedFence(play.world, last), last)
   }
   const deadline = play.world.now + 45_000
   play.demand('RG13 the registry is restored', isRestored)
@@ -102,7 +104,6 @@ function targetOf(play: Play, { to }: Move, copy: Created): EdgeAuthority {
       ...copy,
       version: (copy.version + 1) as Version,
       frozen: 'it is a backup',
-      restoresItself: true,
     })
   // The manual: a copy that is not frozen must first hear a node that knows more.
   const snapshot = deciding.another(copy)

@@ -1,18 +1,24 @@
 /** An operator whose member does not vote takes the next step that the product advises. */
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { advisedFence } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import type { Play } from './play.ts'
 
 export function followAdvice(play: Play): void {
-  const action = advice(play)
-  if (action === null) return
-  play.stage.told(action.act, `in ${play.cluster}`)
-  play.deciding.operate(action)
+  operate(play, advice(play))
 }
 
-function advice({ registry, stage, world, hosts, cluster }: Play): OperatorAction | null {
-  if (isFrozen(registry)) return { act: 'accept-incomplete-restore' }
+export function operate(play: Play, action: OperatorAction | null, at = play.deciding): void {
+  if (action === null) return
+  play.stage.told(action.act, `in ${play.cluster}${action.act === 'fence' ? `: ${action.nodes}` : ''}`)
+  at.operate(action)
+}
+
+function advice({ registry, stage, world, hosts, cluster, deciding }: Play): OperatorAction | null {
+  if (isFrozen(registry)) return advisedFence(world, deciding)
+  const off = registry.promised?.filter((node) => !world.host(node).alive) ?? []
+  if (off.length > 0) return { act: 'fence', nodes: off }
   const master = world.masterOf(cluster)
   const best = hosts.reduce((a, b) => (b.disk.tip > a.disk.tip ? b : a))
   if (master === null) return { act: 'allow-data-loss', node: best.node }

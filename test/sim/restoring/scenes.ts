@@ -268,7 +268,7 @@ export const SCENES = {
       first.operate({ act: 'resume' })
       play.run(500)
       const version = (copy.version + 1) as Version
-      const backup = first.another({ ...copy, version, frozen: 'it is a backup', restoresItself: true })
+      const backup = first.another({ ...copy, version, frozen: 'it is a backup' })
       play.point(backup)
       play.demand('RG13 the registry is restored', () => play.deciding === backup && !isFrozen(play.registry))
       const hasEnded = () => play.registry.bars.length === 0 && play.registry.pause === null
@@ -523,7 +523,7 @@ function demandOperator(play: Play, standby: Host): void {
   play.start()
   forbid(play, 'RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
   const advice = whyStill(to.state as Parameters<typeof whyStill>[0], to.clock.now())
-  play.demand('RG13 status names the disk', () => /c1-n2 may have been master.*accept-incomplete/.test(`${advice}`), 0)
+  play.demand('RG13 status names the disk', () => /c1-n2 may have been master.*recovery continue/.test(`${advice}`), 0)
 }
 
 function forbid(play: Play, rule: string, forMs: number, happens: () => boolean): void {

@@ -7,6 +7,7 @@ import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/typ
 import { isLeading } from '@baton/shared/core/node/state'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
+import { fenceDeadHosts } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { tolerates } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
@@ -165,7 +166,7 @@ function confirmFencing(world: World): void {
   for (const authority of world.authorities.values()) {
     const hosts = world.nodesOf(authority.cluster)
     const isNeeded = hosts.some(({ lostDisks }) => lostDisks > 0) || logsDiffer(hosts.filter(({ alive }) => alive))
-    if (isNeeded && world.masterOf(authority.cluster) === null) authority.operate({ act: 'confirm-fenced' })
+    if (isNeeded && world.masterOf(authority.cluster) === null) fenceDeadHosts(world, authority)
   }
   world.after(1_000, () => confirmFencing(world))
 }

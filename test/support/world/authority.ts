@@ -14,13 +14,13 @@ import {
   type RegistryState,
   startAuthority,
 } from '@baton/shared/core/mastership/registry/types'
-import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
+import { grantOf, recordedSyncSet, recordOf, viewOf } from '@baton/shared/core/mastership/registry/view'
 import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Grant } from '@baton/shared/formats/statements/types'
 import { Clock } from './clock.ts'
-import { credentialOf, signSyncSet } from './statements.ts'
+import { credentialOf, signRecord, signSyncSet } from './statements.ts'
 
 export interface AuthorityPorts {
   readonly now: () => Instant
@@ -87,7 +87,7 @@ export class EdgeAuthority implements WorldAuthority {
   isPublishing = true
   /** The newest statement of a master about its sync set. */
   reshaped: RecordedReshape | null = null
-  /** RG8: an operator ended a restore before all nodes had shown what they hold. Anything held in generations below this one may be lost. */
+  /** RG13: a restore has ended with nodes that an operator has fenced. Anything held in generations below this one may be lost. */
   givenUpBelow: Generation | null = null
   readonly #ports: AuthorityPorts
   #registryOnDisk: RegistryState['registry']
@@ -204,7 +204,7 @@ export class EdgeAuthority implements WorldAuthority {
     this.#registryOnDisk = done.state.registry
     for (const write of done.write) {
       // An empty registry may repeat the founder's token. `Promises` judges that.
-      if (write.kind !== 'grant' || (input.kind === 'memberSeen' && this.#isFoundedElsewhere)) continue
+      if (write.kind !== 'grant' || (before.registry.status === 'unfounded' && this.#isFoundedElsewhere)) continue
       const { generation, epoch, node, recovering } = write.grant
       this.grants.push({ generation, epoch, node, recovering, at: this.#ports.now() })
     }
@@ -319,6 +319,7 @@ function shownBy({ registry }: RegistryState): RegistryView | null {
   const view = {
     ...viewOf(registry, credentialOf(grantOf(registry, registry.lastGrant))),
     recorded: recorded === null ? null : signSyncSet(recorded),
+    ...(recorded !== null && { record: signRecord(recordOf(registry)) }),
   }
   shown.set(registry, view)
   return view

@@ -17,6 +17,7 @@ import { WorldMajority } from './majority.ts'
 import type { Schedule } from './schedule.ts'
 import {
   openCredential,
+  openRecord,
   openResignation,
   openSyncSet,
   payloadIn,
@@ -86,6 +87,8 @@ export class Edge {
     this.#handshakes = new Handshakes({
       schedule,
       authorityOf: (session) => this.#ends.get(session)!,
+      peersOf: ({ node, cluster }) =>
+        [...ports.hosts.values()].flatMap((one) => (one.cluster === cluster && one.node !== node ? one.node : [])),
       mishaps: () => this.adversity.mishaps,
       toHost: (session, arrive) => this.#inOrder(`<${session}`, arrive),
       toAuthority: (session, arrive) => this.#inOrder(`>${session}`, arrive),
@@ -106,7 +109,10 @@ export class Edge {
     if (!this.up || !host.alive || this.#sessionOf(host) !== null || !this.#ways.isWhole(host.node)) return
     const authority = this.#authority(host)
     if (authority.revoked.has(host.node)) return
-    if (host.hasExpiredToken && !(authority.state.registry as Created).nodes.has(host.node)) {
+    const isAdmitted = () =>
+      (authority.state.registry as Created).nodes.has(host.node) ||
+      openRecord(host.state.restart.view?.record)?.nodes.some(({ node }) => node === host.node)
+    if (host.hasExpiredToken && !isAdmitted()) {
       this.#comeBack(host)
       return
     }
@@ -144,6 +150,7 @@ export class Edge {
       grant,
       reshape: reshape && payloadIn<Reshape>(reshape),
       memory: { ...memory, ...lie, promised: memory.promised && payloadIn<Offer>(memory.promised) },
+      record: openRecord(memory.view?.record),
       vouched: [...named].map((one) => registrationOf(this.#ports.hosts.get(one)!)),
     }
     this.#inOrder(`>${session}`, () => {

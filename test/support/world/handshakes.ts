@@ -2,6 +2,7 @@
  * Opens a session step by step. Each step is a message that may be lost, delayed or duplicated, and either end may be
  * gone when it arrives. As in the driver, the host abandons an attempt after a timeout and starts another one.
  */
+import type { NodeId } from '@baton/shared/base/ids'
 import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
@@ -21,6 +22,8 @@ export type Mishaps = (host: Host, step: SessionStep) => Mishap | null
 export interface HandshakePorts {
   readonly schedule: Schedule
   readonly authorityOf: (session: string) => WorldAuthority
+  /** The other nodes of the cluster in the configuration of this host. */
+  readonly peersOf: (host: Host) => readonly NodeId[]
   readonly mishaps: () => Mishaps | undefined
   /** Both directions of a session keep their order. */
   readonly toHost: (session: string, arrive: () => void) => void
@@ -63,14 +66,17 @@ export class Handshakes {
     if (session === null || challengeOf(session) !== challenge) return
     const { toAuthority, toHost, hearsFrom, reaches, authorityOf, welcomed } = this.#ports
     const authority = authorityOf(session)
-    const hasGrant = shownBy(host.state).credential !== null
+    const { credential, memory } = shownBy(host.state)
+    const hasGrant = credential !== null || memory.hearsay !== undefined
+    // RG2: only the first process of a new host finds the file of the first start.
+    const firstNodes = host.life === 1 ? [] : this.#ports.peersOf(host)
     let greeted = false
     this.#say(host, session, 'hello', toAuthority, () => {
       // An answer is accepted once (ID5).
       if (greeted || !hearsFrom(host) || authority.revoked.has(host.node)) return
       greeted = true
       authority.sessions.set(session, host.node)
-      authority.input({ kind: 'memberSeen', nonce: challenge, member: registrationOf(host), hasGrant })
+      authority.input({ kind: 'memberSeen', nonce: challenge, member: registrationOf(host), hasGrant, firstNodes })
       authority.input({ kind: 'sessionOpened', node: host.node, session })
       const view = authority.view()
       this.#say(host, session, 'welcome', toHost, () => {

@@ -94,7 +94,7 @@ export class Host {
   clusterLoss = 0
   isApiHung = false
   isSignerSlow = false
-  /** RG13: the join token that signed its certificate has expired, so only a registry that knows the node admits it. */
+  /** RG13: the join token that signed its certificate has expired, so only a registry that knows the node, or its record, admits it. */
   hasExpiredToken = false
   /** Gets the time of each commit. */
   onCommit: ((ms: number) => void) | null = null

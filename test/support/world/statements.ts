@@ -8,7 +8,7 @@ import type { GrantAtBallot } from '@baton/shared/core/mastership/arbiter/types'
 import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
 import type { Answers, StatementCheck } from '@baton/shared/core/node/inbox/checks'
 import type { VerifiedGrant } from '@baton/shared/core/node/io'
-import type { Offer, SignedOffer } from '@baton/shared/formats/registry-memory'
+import type { Offer, RegistryRecord, SignedOffer } from '@baton/shared/formats/registry-memory'
 import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
 import type { Grant, Mastership, RecordedSyncSet, Reshape, Resignation } from '@baton/shared/formats/statements/types'
 import { signersProblem } from '@baton/shared/trust/majority-grant'
@@ -118,6 +118,16 @@ export function signReshape(reshape: Reshape): Jws {
 
 export function signOffer(offer: Offer): SignedOffer {
   return { offer, statement: jws('offer', offer, 'authority') }
+}
+
+export function signRecord(record: RegistryRecord): Jws {
+  return jws('record', record, 'authority')
+}
+
+/** Undefined when the authority has not signed this statement. */
+export function openRecord(statement: Jws | undefined): RegistryRecord | undefined {
+  const record = statement && payloadIn<RegistryRecord>(statement)
+  return record && signRecord(record) === statement ? record : undefined
 }
 
 const words = new Map<Jws, KnownSyncSet>()

@@ -62,10 +62,11 @@ export class Promises {
     if (input.kind === 'shown') this.#shown(input)
     if (is.generation > was.generation) this.#raised(from, is, input)
     if (is.status !== 'founded') return
-    if (endsRestore(step)) this.#completes(was, is, step)
+    if (endsRestore(step)) this.#completes(is, step)
     if (from === this.#scene.authorities.get(is.cluster) || isFrozen(is)) return
-    if (input.kind === 'memberSeen' && was.status === 'unfounded' && input.hasGrant)
-      this.#scene.breach('RG13 a cluster is founded once', `${is.master} has a grant, and gets epoch 1`)
+    const earlier = this.#counted(is.cluster).find(({ durableToken }) => durableToken !== null)
+    if (was.status === 'unfounded' && is.generation === 0 && earlier !== undefined)
+      this.#scene.breach('RG13 a cluster is founded once', `${earlier.node} has a token, and ${is.master} gets epoch 1`)
     if (input.kind === 'report' && step.rejected?.code !== 'PEER_UNEXPECTED')
       this.#rivals(is, this.#scene.hosts.get(input.node)!)
   }
@@ -104,13 +105,12 @@ export class Promises {
     this.#scene.breach('RG13 an offer needs every node, and skips no generation', what)
   }
 
-  #completes(was: Created, is: FoundedRegistry, { events }: RegistryStep): void {
+  #completes(is: FoundedRegistry, { events }: RegistryStep): void {
     const { breach, hosts, authorities } = this.#scene
     const { cluster, generation, offer, lastGrant, recovery } = is
     const completed = this.#completed.get(cluster) ?? []
     this.#completed.set(cluster, [...completed, generation])
-    if (offer === undefined || was.restore?.only !== undefined || !events.some(({ event }) => event === 'restored'))
-      return
+    if (offer === undefined || !events.some(({ event }) => event === 'restored')) return
     if (completed.includes(generation)) breach('RG13 one registry completes a generation', `${cluster}: ${generation}`)
     for (const host of [...this.#counted(cluster), ...is.syncSet.map((node) => hosts.get(node)!)]) {
       if (!this.#given.get(host)?.some(({ id }) => id === offer))
