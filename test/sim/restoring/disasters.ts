@@ -12,7 +12,9 @@ import { followAdvice } from './operator.ts'
 import type { Play } from './play.ts'
 
 /** The operator waits so long before each step, so that every automatic step comes first. */
-const PATIENCE_MS = 10_000
+const PATIENCE_MS = 8_000
+/** Members that still vote after so long have passed their first blocks. */
+const RUNS_MS = 3_000
 const STEPS_MAX = 8
 
 export function playDisaster(plays: readonly Play[], disaster: Disaster): void {
@@ -46,7 +48,6 @@ export function playDisaster(plays: readonly Play[], disaster: Disaster): void {
 
   world.watch.givesUpBlocks()
   if (disaster.isPowerCut) for (const play of plays) play.kill()
-  if (disaster.isDirectoryLost) world.directory.wipe()
   for (const [at, play] of plays.entries()) {
     const loss = losses[at] ?? { registry: 'kept', disks: ['kept', 'kept', 'kept'] }
     const from = play.deciding
@@ -54,6 +55,7 @@ export function playDisaster(plays: readonly Play[], disaster: Disaster): void {
     const to = loseRegistry(play, loss, backups[at]!, disaster)
     world.watch.consent.struck(to, to !== from)
   }
+  if (disaster.isDirectoryLost) world.directory.wipe()
   restart(plays, disaster)
 
   const isForgotten = () => world.watch.consent.forgotten.blocks + world.watch.consent.forgotten.acts > 0
@@ -61,11 +63,9 @@ export function playDisaster(plays: readonly Play[], disaster: Disaster): void {
   first.run(disaster.startMs + disaster.linksMs, hasForked)
   for (let steps = 0; steps < STEPS_MAX && !hasForked(); steps++) {
     const since = world.now
-    const votes = ({ cluster, hosts, nodesNeeded }: Play) =>
-      hosts.length < nodesNeeded || world.watch.votedAt.get(cluster)! > since + PATIENCE_MS / 2
+    const votes = ({ cluster }: Play) => world.watch.votedAt.get(cluster)! > since + RUNS_MS
     first.run(PATIENCE_MS, () => hasForked() || plays.every(votes))
     if (plays.every(votes)) return
-    if (plays.some(({ hosts, nodesNeeded }) => hosts.length < nodesNeeded)) return
     for (const play of plays) if (!votes(play)) followAdvice(play)
   }
   first.demand('every member votes again', isForgotten, 0)
@@ -87,12 +87,13 @@ function loseDisks(play: Play, { disks, archive, registry }: Loss, copies: Reado
 }
 
 /** Returns the registry that all nodes reach in the end. */
-function loseRegistry(play: Play, loss: Loss, copy: Play['registry'], { startMs }: Disaster): EdgeAuthority {
+function loseRegistry(play: Play, loss: Loss, copy: Play['registry'], disaster: Disaster): EdgeAuthority {
   const { world, random, deciding } = play
   if (loss.registry === 'kept') return deciding
   const to = deciding.another(
     loss.registry === 'backup' ? { ...copy, frozen: 'it is a backup', version: (copy.version + 1) as Version } : null,
   )
+  if (!disaster.isDirectoryLost) to.published = deciding.published
   const move = () => {
     play.stopAllBut(to)
     play.point(to)
@@ -101,7 +102,7 @@ function loseRegistry(play: Play, loss: Loss, copy: Play['registry'], { startMs 
   if (loss.registry !== 'spare') move()
   else {
     for (const host of play.hosts) if (random.chance(0.5)) play.point(to, [host])
-    world.after(random.between(0, startMs), move)
+    world.after(random.between(0, disaster.startMs), move)
   }
   return to
 }

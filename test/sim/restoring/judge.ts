@@ -1,6 +1,7 @@
 /** RG13: once all nodes reach one control plane, it must know their bars and pause, and a failover must work. An operator helps only where the manual says so. */
 import { sameToken, type Version } from '@baton/shared/base/ids'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
+import { namedToken } from '@baton/shared/core/node/peers/later-copies'
 import type { EdgeAuthority } from '../../support/world/authority.ts'
 import { describeRegistry, describeWorld } from '../../support/world/checks.ts'
 import { advisedFence } from '../../support/world/fencing.ts'
@@ -76,6 +77,10 @@ function makeMove(play: Play, move: Move): void {
   }
   do play.demand('RG13 the cluster is whole again', isWhole, deadline - play.world.now)
   while (play.run(300, () => !isWhole()))
+  // RG13: until then, a recovery waits for every node that has promised.
+  const isNamed = () => play.hosts.every(({ state }) => namedToken(state).generation >= play.registry.generation)
+  if (!isNamed()) play.world.submit(play.master.node, 'named')
+  play.demand('RG13 a block names the generation', isNamed)
 }
 
 /** RC4: below four members, only an operator ends a recovery that has no fallback. As the command does, this waits until the master has all blocks. */

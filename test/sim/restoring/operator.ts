@@ -1,12 +1,31 @@
 /** An operator whose member does not vote takes the next step that the product advises. */
+import { missingFirstNodes } from '@baton/shared/core/mastership/registry/grants/founding'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import { advisedFence } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
+import { playLaterBlocks } from './later-blocks.ts'
 import type { Play } from './play.ts'
 
 export function followAdvice(play: Play): void {
-  operate(play, advice(play))
+  const { world, hosts, nodesNeeded, deciding, stage, cluster } = play
+  const { registry } = deciding.state
+  const missing = registry.status === 'unfounded' ? missingFirstNodes(registry) : []
+  const isNeeded = ({ node }: Host) => hosts.length < nodesNeeded || (missing.includes(node) && node.endsWith('-n1'))
+  const replaced = world.nodesOf(cluster).find((host) => !host.alive && isNeeded(host))
+  if (replaced === undefined) {
+    operate(play, advice(play))
+    return
+  }
+  // No command helps without a founder, or with too few hosts.
+  stage.told('newHost', replaced.node)
+  replaced.archive = null
+  world.wipe(replaced.node)
+  world.watch.consent.discarded(replaced)
+  play.hosts = [...hosts, replaced]
+  play.point(deciding)
+  play.start()
+  playLaterBlocks(world, replaced)
 }
 
 export function operate(play: Play, action: OperatorAction | null, at = play.deciding): void {

@@ -85,14 +85,14 @@ export class EdgeAuthority implements WorldAuthority {
   delayed: (() => void)[] | null = null
   /** False: its grants do not reach the directory. */
   isPublishing = true
+  /** The directory's copy of the last grant. A restore of this storage does not change it. */
+  published: Grant | null = null
   /** The newest statement of a master about its sync set. */
   reshaped: RecordedReshape | null = null
   /** RG13: a restore has ended with nodes that an operator has fenced. Anything held in generations below this one may be lost. */
   givenUpBelow: Generation | null = null
   readonly #ports: AuthorityPorts
   #registryOnDisk: RegistryState['registry']
-  /** The directory's copy of the last grant. A restore of this storage does not change it. */
-  #published: Grant | null = null
   #fenced: Fenced | null = null
   #lives = 0
   /** True time of the next tick; null when none is due. */
@@ -175,10 +175,6 @@ export class EdgeAuthority implements WorldAuthority {
   operate(action: OperatorAction): void {
     const from = { channel: 'an operator', request: 1 }
     this.input({ kind: 'operator', from, by: 'the operator', why: 'simulated', action })
-    // RG8: the directory is asked before the nodes.
-    if (isRestoring(this.state.registry) && this.#published !== null) {
-      this.input({ kind: 'directoryKnows', grant: this.#published })
-    }
   }
 
   /** A second instance takes over the storage. Connected nodes stay with the old instance for a while. */
@@ -216,13 +212,16 @@ export class EdgeAuthority implements WorldAuthority {
     const view = this.view()
     for (const send of done.send) {
       if (send.kind === 'directory' && view !== null && this.isPublishing) {
-        this.#published = newestGrant(this.state)
+        this.published = newestGrant(this.state)
         if (this.delayed === null) this.#ports.granted(view)
         else this.delayed.push(() => this.#ports.granted(view))
       }
       this.#say(send, this.sessions, view)
     }
     for (const { after } of done.timers) if (after !== null) this.#tick(after)
+    // RG8: the directory is asked before the nodes.
+    const begins = done.events.some(({ event }) => event === 'generation-raised')
+    if (begins && this.published !== null) this.input({ kind: 'directoryKnows', grant: this.published })
     if (input.kind === 'shown' || done.send.some(({ kind }) => kind === 'directory')) this.#enforce()
   }
 
@@ -294,10 +293,6 @@ export class EdgeAuthority implements WorldAuthority {
 
 export function showsView({ kind }: RegistrySend): boolean {
   return kind === 'broadcast' || kind === 'state' || kind === 'reply'
-}
-
-function isRestoring(registry: Registry): boolean {
-  return registry.status !== 'absent' && registry.restore !== null
 }
 
 function newestGrant({ registry }: RegistryState): Grant | null {

@@ -113,11 +113,15 @@ export class WorldDirectory {
     for (const master of this.#masters.values()) this.#step(master)
   }
 
-  /** Loses its disk. The members must not have changed. */
+  /** Loses its disk, and learns the grants of the registries that decide. The members must not have changed. */
   wipe(): void {
     this.#masters.clear()
     this.#orderOnDisk = null
     this.restart()
+    for (const authority of this.#ports.authorities.values()) {
+      const view = authority.view()
+      if (view?.frozen === null) this.learn(view)
+    }
   }
 
   /** An authority has made a grant. This message is never lost, but may arrive out of order. */

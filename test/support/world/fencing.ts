@@ -1,4 +1,6 @@
 /** What an operator does for a registry that stays frozen: no more than its advice says. */
+import { awaiting } from '@baton/shared/core/mastership/registry/eligibility/restore-best'
+import { missingFirstNodes } from '@baton/shared/core/mastership/registry/grants/founding'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import type { WorldAuthority } from './authority.ts'
@@ -7,7 +9,10 @@ import type { World } from './world.ts'
 /** `baton fence` for the named hosts if all are off, or the first step of `baton recovery continue`. Null: there is nothing to do but wait. */
 export function advisedFence(world: World, { state, clock, cluster }: WorldAuthority): OperatorAction | null {
   const { registry, hearing } = state
-  const advice = registry.status === 'absent' ? null : whyStill({ registry, hearing }, clock.now())
+  if (registry.status === 'absent') return null
+  const advice =
+    whyStill({ registry, hearing }, clock.now()) ??
+    (registry.status === 'unfounded' ? awaiting(missingFirstNodes(registry)) : null)
   if (advice?.includes('baton recovery continue')) return { act: 'fence', nodes: [] }
   const named = advice?.split('baton fence ')[1]?.split(' ') ?? []
   const hosts = world.nodesOf(cluster).filter(({ node }) => named.includes(node))

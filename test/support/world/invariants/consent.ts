@@ -42,8 +42,8 @@ export class Consent {
   readonly #reported = new Map<WorldAuthority, Map<NodeId, number>>()
   /** The highest height that the registry of a cluster knew of its whole sync set after the loss. */
   readonly #recorded = new Map<ClusterId, number>()
-  /** The clusters that look as at their first start. */
-  readonly #blank = new Set<ClusterId>()
+  /** The clusters whose registry came back empty. */
+  readonly #unfounded = new Set<ClusterId>()
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -60,8 +60,12 @@ export class Consent {
     }
     const heights = syncSet.map((node) => this.#reported.get(registry)?.get(node) ?? 0)
     if (!isReplaced) this.#recorded.set(cluster, Math.min(...heights))
-    if (syncSet.length === 0 && hosts.every(({ emptied, archive }) => emptied && archive === null))
-      this.#blank.add(cluster)
+    if (syncSet.length === 0) this.#unfounded.add(cluster)
+  }
+
+  /** An operator has replaced this host by an empty one. */
+  discarded(host: Host): void {
+    this.#left.delete(host)
   }
 
   began(host: Host): void {
@@ -140,9 +144,14 @@ export class Consent {
    */
   #isForgotten(first: Promised, voters: readonly ClusterId[]): boolean {
     if (voters.some((cluster) => (this.#recorded.get(cluster) ?? 0) >= first.height)) return false
-    if (first.act !== undefined || voters.some((cluster) => this.#blank.has(cluster))) return true
+    if (first.act !== undefined || voters.some((cluster) => this.#looksNew(cluster))) return true
     const hides = ({ lost, put }: Host['rollbacks'][number]) => put.tip < first.height && lost.tip + 1 >= first.height
     return [...this.#scene.hosts.values()].some(({ rollbacks }) => rollbacks.some(hides))
+  }
+
+  #looksNew(cluster: ClusterId): boolean {
+    const hosts = [...this.#scene.hosts.values()].filter((host) => host.cluster === cluster)
+    return this.#unfounded.has(cluster) && hosts.every(({ emptied }) => emptied)
   }
 
   #knows(host: Host, { height, block, act }: Promised): boolean {
@@ -151,8 +160,8 @@ export class Consent {
     if (act === undefined) return disks.some((one) => decisionOn(one, height) === block)
     const isOwn = cluster === act.cluster
     if (isOwn && disks.some(({ entries }) => actsIn(cluster, entries).has(textOf(act)))) return true
-    // A node that has the block of that height knows that no vote is due there.
-    if (disks.some(({ tip }) => tip >= height)) return true
+    // A node that has kept the block of that height knows that no vote is due there.
+    if ([this.#left.get(host), archive].some((one) => (one?.tip ?? 0) >= height)) return true
     const { consensus } = state
     if (isOwn || !alive || (consensus.kind !== 'running' && consensus.kind !== 'decided')) return false
     return [...allVotes(consensus.votes)].some((vote) => textOf(describeVote(vote.cluster, vote)) === textOf(act))
