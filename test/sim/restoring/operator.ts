@@ -39,7 +39,8 @@ function advice({ registry, stage, world, hosts, cluster, deciding }: Play): Ope
   const off = registry.promised?.filter((node) => !world.host(node).alive) ?? []
   if (off.length > 0) return { act: 'fence', nodes: off }
   const master = world.masterOf(cluster)
-  const best = hosts.reduce((a, b) => (b.disk.tip > a.disk.tip ? b : a))
+  const rank = ({ disk }: Host) => disk.tip - (disk.resync.needed ? 0.5 : 0)
+  const best = hosts.reduce((a, b) => (rank(b) > rank(a) ? b : a))
   if (master === null) return { act: 'allow-data-loss', node: best.node }
   // As the command does, this waits until the master has all blocks at hand.
   const isAhead = ({ alive, disk, archive }: Host) => alive && Math.max(disk.tip, archive?.tip ?? 0) > master.disk.tip

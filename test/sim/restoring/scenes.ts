@@ -92,7 +92,7 @@ export const SCENES = {
     },
   },
   emptiedOutsider: {
-    title: '[RG13] an emptied node outside the sync set starts no recovery if every quorum has all members',
+    title: '[RG13] an emptied node outside the sync set costs a fallback, and needs no operator',
     network: [2, 3],
     play(play) {
       const { master, standby, hosts } = play
@@ -101,7 +101,8 @@ export const SCENES = {
       empty(play, hosts.find((host) => host !== master && host !== standby)!)
       play.point(to)
       play.start()
-      play.demand('RG13 the cluster is whole again', () => play.deciding === to && play.isWhole(), 10_000)
+      play.demand('RG13 the cluster recovers', () => play.deciding === to && play.registry.recovery !== null)
+      play.demand('RG13 the cluster is whole again', () => play.isWhole())
     },
   },
   expiredTokens: {
@@ -211,8 +212,8 @@ export const SCENES = {
       play.demand('RG13 no fallback is needed', () => play.deciding === to && play.isWhole(), 15_000)
     },
   },
-  doubtedOnlyLog: {
-    title: '[RG13, RC3] the only log is read before it is cut, although a restore has lost whether it is complete',
+  onlyLog: {
+    title: '[RG13, RC3] the only log ends a recovery whose mark a restore knows only from the grant',
     network: [2, 2],
     play(play) {
       const { master, standby, world, deciding } = play
@@ -229,10 +230,7 @@ export const SCENES = {
       play.demand('the old master follows', () => play.deciding === to && isStandby(play, master))
       const isRead = () => standby.state.log.transferMarks.some(({ from }) => from === master.node)
       play.demand('RC3 the only log is read', isRead, 0)
-      const hasEnded = world.run(40_000, () => play.registry.recovery === null)
-      play.demand('RC3 a log that may be short ends no recovery', () => !hasEnded, 0)
-      to.operate({ act: 'end-recovery' })
-      play.demandVote('the master goes on')
+      play.demandVote('RC3 the signed mark ends the recovery', 5_000)
     },
   },
   wayBack: {

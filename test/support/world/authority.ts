@@ -1,6 +1,7 @@
 /** The authority of one cluster in the world: the real registry machine, with sessions that the world opens and closes. */
 
 import type { ClusterId, Generation, Instant, NetworkId, NodeId, Token, UnixMs } from '@baton/shared/base/ids'
+import { whyFrozen } from '@baton/shared/core/mastership/registry/eligibility/freeze'
 import { registryStep } from '@baton/shared/core/mastership/registry/machine'
 import type {
   OperatorAction,
@@ -314,7 +315,7 @@ function shownBy({ registry }: RegistryState): RegistryView | null {
   const view = {
     ...viewOf(registry, credentialOf(grantOf(registry, registry.lastGrant))),
     recorded: recorded === null ? null : signSyncSet(recorded),
-    ...(recorded !== null && { record: signRecord(recordOf(registry)) }),
+    ...(whyFrozen(registry) === null && { record: signRecord(recordOf(registry)) }),
   }
   shown.set(registry, view)
   return view
