@@ -71,17 +71,9 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'restored-sync-set-trusted',
     'a restored registry makes grants by its old sync set',
-    'mastership/registry/operators/restore.ts',
-    'restore: { shown: new Map(), elsewhere: null },',
+    'mastership/registry/operators/self-restore.ts',
+    'restore: { shown: new Map(), elsewhere: null, fenced },',
     'restore: null,',
-  ),
-  mutant(
-    'restore-does-not-wait',
-    'a restore ends when the first node has shown what it holds',
-    'mastership/registry/eligibility/restore-best.ts',
-    'silent.length === 0',
-    'silent.length < syncSet.length',
-    { focus: ['restoreBehind'], network: [1, 3] },
   ),
   {
     name: 'bar-ignored',
@@ -151,7 +143,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'restore-forgets-reshapes',
     'a restore uses the sync set of the last grant and ignores later changes',
     'mastership/registry/eligibility/restore-best.ts',
-    'if (!sameToken(reshape, grant) || reshape.node !== grant.node || reshape.version < version) continue',
-    'if (!sameToken(reshape, grant) || reshape.node !== grant.node || reshape.version > 0) continue',
+    'reshape.version < version) continue',
+    'reshape.version > 0) continue',
   ),
 ]

@@ -1,6 +1,7 @@
 /** Defects of the ways in which a cluster gets its redundancy back: RG13, GU8, SP4 and PL4. */
 import { posix } from 'node:path'
 import type { InvariantName } from '../../support/world/invariants/scene.ts'
+import type { Disaster, Loss } from '../restoring/disaster-spec.ts'
 import { type Move, sceneSpec } from '../restoring/spec.ts'
 import type { RunSpec } from '../run/spec.ts'
 import type { Mutant } from './mutant.ts'
@@ -12,6 +13,7 @@ const BEST = 'mastership/registry/eligibility/restore-best.ts'
 const RESTORE = 'mastership/registry/operators/restore.ts'
 const OFFER = 'mastership/registry/operators/self-restore.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
+const FOUNDING = 'mastership/registry/grants/founding.ts'
 const CHECKED = 'chain/state/checked-state.ts'
 const REPAIR = 'node/delivery/self-repair.ts'
 /** The simulator plays `baton control-plane backup`, and the daemon's copy of a state. */
@@ -27,17 +29,34 @@ function move(after: Move['after'], to: Move['to'], mishap: Move['mishap'], node
   return { clusters: 1, nodes, plot: { moves: [{ after, to, mishap }] } }
 }
 
+/** Every member has this loss. Nodes start late, and links open later still. */
+function disaster(
+  [clusters, nodes]: readonly [number, number],
+  history: Disaster['histories'][number],
+  loss: Loss,
+  others: Loss = loss,
+): Partial<RunSpec> {
+  const losses = Array.from({ length: clusters }, (_, at) => (at === 0 ? loss : others))
+  const plan = { histories: [history], losses, isPowerCut: false, isDirectoryLost: true }
+  return {
+    clusters,
+    nodes,
+    durability: 'preferred',
+    plot: { moves: [], disaster: { ...plan, startMs: 1_000, linksMs: 4_000 } },
+  }
+}
+
+const INTACT: Loss = { registry: 'kept', disks: ['kept', 'kept', 'kept'] }
+const EMPTIED_MASTER: Loss = { registry: 'empty', disks: ['empty', 'kept', 'kept'] }
+const [REPLACED, CONTRADICTED] = [
+  'no acknowledged block is replaced without consent',
+  'no vote is contradicted without consent',
+] as const
+
 const by = (invariant: InvariantName, mutant: Mutant): Mutant => ({ ...mutant, by: invariant })
 const off = (file: string, condition: string): Change => [file, condition, 'false']
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [
-  defect(
-    'ended-recovery-restarts',
-    'a restore knows of a recovery only from the grant',
-    { ...move('recovery', 'empty', 'none'), clusters: 2 },
-    off(ADOPT, 'recovered && sameToken(recovered, grant)'),
-    off(ADOPT, 'view && sameToken(view, grant)'),
-  ),
   by(
     'one block per height',
     defect('backup-not-frozen', 'a backup of the control plane decides', move('removal', 'backup', 'powerCut', 2), [
@@ -56,8 +75,8 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'RG13 a restore needs every promise',
     defect('majority-restores', 'a restore waits only for a majority', move('removal', 'empty', 'stray'), [
       BEST,
-      '  return known.filter(',
-      '  return known.filter(() => 2 * shown.size <= known.length).filter(',
+      'return [...known].filter(',
+      'return [...known].filter(() => 2 * shown.size <= known.size).filter(',
     ]),
   ),
   defect(
@@ -91,8 +110,8 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('operations-vanish', 'a restore forgets bars, orders and the pause', move('eviction', 'empty', 'none'), [
     ADOPT,
-    'withOperations(withoutEnded(adopted, view, wasReplaced), view)',
-    'adopted',
+    'own, records[0], grant.node',
+    'own, undefined, grant.node',
   ]),
   defect(
     'view-not-stored',
@@ -101,26 +120,10 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     off(MEMORY, 'contentOf(view) !== contentOf(kept)'),
   ),
   defect(
-    'founded-again',
-    'an empty registry grants epoch 1 to a founder that has a grant',
-    move('failover', 'empty', 'none'),
-    off('mastership/registry/machine.ts', 'input.hasGrant'),
-  ),
-  defect(
     'revoked-node-awaited',
     'a restore waits for a revoked node outside the sync set',
     move('nothing', 'empty', 'lostNode'),
-    [BEST, ' && nodes.get(node)?.revoked !== true', ''],
-  ),
-  defect(
-    'revoked-standby-skipped',
-    'a restore does not wait for a revoked node of the sync set',
-    move('nothing', 'empty', 'lostNode'),
-    [
-      BEST,
-      '!provesGrant(restore.shown.get(node))',
-      '!provesGrant(restore.shown.get(node)) && !registry.nodes.get(node)?.revoked',
-    ],
+    [BEST, ' && !nodes.get(node)?.revoked', ''],
   ),
   defect('unsigned-generation-counts', 'a liar chooses the next generation', move('nothing', 'empty', 'liar'), [
     OFFER,
@@ -133,103 +136,138 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     move('nothing', 'empty', 'liar'),
     off(OFFER, 'now - at < pauseMs'),
   ),
-  defect(
-    'emptied-standby-skipped',
-    'a restore does not miss the disk of an emptied node',
-    sceneSpec('emptiedStandby'),
-    [BEST, '!provesGrant(restore.shown.get(node))', '!restore.shown.has(node)'],
-  ),
   defect('hearsay-proves', 'an emptied node shows a grant that its peer has told it', sceneSpec('hiddenMaster'), [
     BEST,
     ' && shown.memory?.hearsay === undefined',
     '',
   ]),
-  defect('lone-member-falls-back', 'the only member is its own witness', sceneSpec('hiddenMaster'), [
-    MEMORY,
-    ' && linkedMasters(state).length > 0',
-    '',
-  ]),
   defect('resync-blocks-restore', 'a standby that re-syncs shows no grant', sceneSpec('resyncingStandby'), [
     MEMORY,
-    " && !log.isDiskIntact && restart.phase.kind === 'asking'",
-    '',
+    "lacksLog && restart.phase.kind === 'asking'",
+    'log.resync !== null',
   ]),
   defect('wrong-result-empties', 'a restart with a wrong result counts as a lost disk', sceneSpec('restartedResync'), [
     MEMORY,
     ' && !log.isDiskIntact',
     '',
   ]),
-  defect('emptied-outsider-skipped', 'only the sync set can have had a hidden master', sceneSpec('unheardAddition'), [
-    BEST,
-    '[] : withoutProof(restore)',
-    '[] : emptied',
-  ]),
-  by(
-    'NW3 no two acts for one height, round and type',
-    defect(
-      'quorum-witnesses-all',
-      'an emptied node outside the sync set starts no recovery',
-      sceneSpec('unlinkedWitness'),
-      off(BEST, 'memory?.toleratesFaults'),
-    ),
-  ),
   defect(
     'expired-token-refused',
     'an empty registry does not admit the nodes of a view',
     sceneSpec('expiredTokens'),
     off(OFFER, '!registry.nodes.has(one.node)'),
   ),
-  defect(
-    'witnesses-sampled-once',
-    'a restore ends although its witnesses were away at the promise',
-    sceneSpec('lostWitness'),
-    off(RESTORE, 'unwitnessed(restore, best).length > 0'),
-  ),
-  defect('short-log-forgotten', 'a mark from the view of a claim allows a fallback', sceneSpec('forgottenShortLog'), [
-    ADOPT,
-    '{ ...mark, needsAll: true }',
-    'mark',
-  ]),
-  defect(
-    'follower-vouches-for-logs',
-    "a follower's view allows a fallback",
-    sceneSpec('deniedShortLog'),
-    off(ADOPT, 'logs.length > 1'),
-  ),
-  defect('doubted-log-cut', 'a restore lets the only log be cut unread', sceneSpec('doubtedOnlyLog'), [
-    ADOPT,
-    'short: logs',
-    'short: []',
-  ]),
-  defect('doubted-log-believed', 'a log that no follower vouches for ends a recovery', sceneSpec('doubtedOnlyLog'), [
-    ADOPT,
-    'mark.syncSet.some(isComplete)',
-    'true',
-  ]),
-  defect('outsider-ends-recovery', 'a view from outside the sync set ends a recovery', sceneSpec('forgedEnd'), [
-    ADOPT,
-    'viewOf(registry, grant.node, syncSet)',
-    'viewOf(registry, grant.node)',
-  ]),
-  defect('late-grant-falls-back', 'a grant between two restores allows a fallback', sceneSpec('lateShortLog'), [
-    ADOPT,
-    '{ ...mark, needsAll: true }',
-    'mark',
-  ]),
-  defect('basis-not-stored', 'a node that recovers does not store the view of its claim', sceneSpec('unheardMark'), [
-    MEMORY,
-    'mayRecover || ',
-    '',
-  ]),
-  defect('own-log-read-late', 'a recovering master reads its own log only with a view', sceneSpec('unheardMark'), [
-    'node/log/receive-log-transfer.ts',
-    'isGranted ?',
-    'false ?',
-  ]),
   defect('unseen-bar-dropped', 'a replaced registry drops all its bars', sceneSpec('wayBack'), [
     ADOPT,
-    'one.node === bar.node && one.order === bar.order',
-    'true',
+    'side.seen.includes(id) && ',
+    '',
+  ]),
+  by(
+    REPLACED,
+    defect(
+      'founder-does-not-wait',
+      'an empty registry grants epoch 1 to an emptied founder at once',
+      disaster([1, 2], 'nothing', EMPTIED_MASTER),
+      off(FOUNDING, 'missingFirstNodes(before).length > 0'),
+    ),
+  ),
+  defect(
+    'founded-again',
+    'an empty registry grants epoch 1 although a node has a grant',
+    move('failover', 'empty', 'none'),
+    off(FOUNDING, 'hasGrant && generation === 0'),
+  ),
+  by(
+    REPLACED,
+    defect(
+      'emptied-master-unmarked',
+      'a restore does not miss an empty disk',
+      disaster([2, 2], 'removal', EMPTIED_MASTER),
+      [BEST, 'return !proves(one) ||', 'return !one || false &&'],
+    ),
+  ),
+  by(
+    REPLACED,
+    defect(
+      'forgetful-witness',
+      'members that have lost the same blocks confirm each other',
+      disaster([2, 2], 'removal', EMPTIED_MASTER),
+      off('node/peers/seen-acts.ts', '!isWitness'),
+    ),
+  ),
+  defect(
+    'lone-member-restores',
+    'the only member restores its registry beside an emptied node',
+    sceneSpec('hiddenMaster'),
+    [BEST, 'memory?.hasWitnesses', 'true'],
+  ),
+  by(
+    CONTRADICTED,
+    defect(
+      'fenced-mark-falls-back',
+      'a mark that a fence has extended allows a fallback',
+      disaster([2, 2], 'removal', { registry: 'empty', disks: ['lost', 'kept', 'kept'] }, INTACT),
+      off(ADOPT, '(fenced !== undefined && lost.length > 0)'),
+    ),
+  ),
+  by(
+    REPLACED,
+    defect(
+      'fenced-outsider-unmarked',
+      'a fenced node counts as lost only if an old disk has it in the sync set',
+      disaster([1, 3], 'failover', { registry: 'empty', disks: ['lost', 'old', 'old'] }),
+      [BEST, '(restore.fenced ?? [])', '[]'],
+    ),
+  ),
+  by(
+    REPLACED,
+    defect(
+      'promise-not-heard',
+      'a master decides before it has heard the nodes that have promised',
+      disaster([1, 3], 'nothing', { registry: 'backup', disks: ['old', 'old', 'old'], archive: 2 }),
+      ['node/peers/later-copies.ts', '&& !isHeard(node))', '&& false)'],
+    ),
+  ),
+  by(
+    CONTRADICTED,
+    defect(
+      'own-votes-not-adopted',
+      'a master that an operator lets vote ignores the votes that others hold',
+      disaster([2, 2], 'removal', { registry: 'kept', disks: ['lost', 'kept', 'kept'] }, INTACT),
+      ['node/heights/own-acts.ts', 'adopt(step, contentOf(act))', 'void act'],
+    ),
+  ),
+  defect('mark-not-signed', 'a restore does not take the mark from the grant', sceneSpec('onlyLog'), [
+    ADOPT,
+    'grant.lastClean ?? ',
+    '',
+  ]),
+  defect(
+    'ended-recovery-restarts',
+    'a restore knows of a recovery only from the grant',
+    { ...move('recovery', 'empty', 'none'), clusters: 2 },
+    [ADOPT, ' && !marks.includes(null)', ''],
+  ),
+  defect(
+    'restored-mark-forgotten',
+    'a second restore forgets the lost disk that the first has marked',
+    sceneSpec('secondRestore'),
+    [ADOPT, 'const earlier = records.flatMap(', 'const earlier = records.slice(0, 0).flatMap('],
+  ),
+  defect('ordered-by-version', 'a restore takes the grant with the highest version', sceneSpec('reusedVersions'), [
+    BEST,
+    'compareTokens(b, a) || b.version - a.version',
+    'b.version - a.version',
+  ]),
+  defect('fence-outlives-its-loss', 'a fence counts although its nodes have reported since', sceneSpec('liftedFence'), [
+    'mastership/registry/eligibility/permissions.ts',
+    '>= ageMs',
+    '>= 0',
+  ]),
+  defect('failover-writes-record', 'a node stores the record of each clean failover', sceneSpec('quietFailover'), [
+    MEMORY,
+    'view.lastClean && epoch',
+    'epoch',
   ]),
   defect('repair-by-rebuild', 'a repair discards the log and the promises', sceneSpec('wrongOnce'), [
     SCENES,

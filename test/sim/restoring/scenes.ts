@@ -1,12 +1,14 @@
 /** RG13, GU8, HI3, SP4, PL4: fixed scripts in which a cluster must get its redundancy back by itself, or must not try. */
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Ms, UnixMs, Version } from '@baton/shared/base/ids'
+import type { Epoch, Ms, UnixMs, Version } from '@baton/shared/base/ids'
 import { bucketOf, hashKey } from '@baton/shared/core/chain/state/state-tree'
 import { mayHaveToRecover } from '@baton/shared/core/mastership/election/detection'
 import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
+import { grantOf } from '@baton/shared/core/mastership/registry/view'
 import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
+import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { openCredential } from '../../support/world/statements.ts'
@@ -231,6 +233,82 @@ export const SCENES = {
       const isRead = () => standby.state.log.transferMarks.some(({ from }) => from === master.node)
       play.demand('RC3 the only log is read', isRead, 0)
       play.demandVote('RC3 the signed mark ends the recovery', 5_000)
+    },
+  },
+  secondRestore: {
+    title: '[RG13] a second restore keeps the mark of the first, although the emptied node shows a grant again',
+    network: [2, 3],
+    play(play) {
+      const { master, standby, world, hosts } = play
+      const emptied = hosts.find((host) => host !== master && host !== standby)!
+      const first = play.deciding.another(null)
+      play.stopAllBut(first)
+      empty(play, emptied)
+      play.point(first)
+      play.start()
+      world.run(10_000, () => play.deciding === first)
+      world.cutEdgeAndCarriers(master.node)
+      world.cutEdgeAndCarriers(standby.node)
+      play.demand('the node shows a grant', () => shownBy(emptied.state).credential !== null, 5_000)
+      play.demand('no grant has the mark', () => !play.registry.lastGrant.recovering, 0)
+      const second = first.another(null)
+      play.stopAllBut(second)
+      play.point(second)
+      for (const { node } of hosts) world.mendEdge(node)
+      world.run(10_000, () => play.deciding === second)
+      play.demand('RG13 the mark stays', () => `${play.registry.recovery?.lastClean.short}` === emptied.node, 0)
+      play.demand('RG13 the cluster is whole again', () => play.isWhole())
+    },
+  },
+  reusedVersions: {
+    title: '[RG13] a restore takes the grant with the highest token, although a lower one has a higher version',
+    network: [1, 2],
+    play(play) {
+      const { deciding: first, master, standby, world } = play
+      // No node hears of these versions, or of the grant after them. So the second registry uses them again.
+      first.delayed = []
+      for (let n = 1; n <= 20; n++) {
+        first.operate({ act: 'pause', until: (first.clock.wall() + 60_000 + n) as UnixMs })
+        first.operate({ act: 'resume' })
+      }
+      const { version, lastGrant } = play.registry
+      const late = { ...lastGrant, epoch: (lastGrant.epoch + 1) as Epoch, version, node: standby.node }
+      const second = first.another(null)
+      play.stopAllBut(second)
+      play.point(second)
+      play.demand('RG13 the registry is restored', () => play.deciding === second && play.isWhole())
+      const third = second.another(null)
+      third.published = grantOf(play.registry, late)
+      play.stopAllBut(third)
+      play.point(third)
+      world.run(10_000, () => play.deciding === third)
+      play.demand('RG13 the highest token counts', () => play.deciding === third && play.master === master, 0)
+    },
+  },
+  liftedFence: {
+    title: '[RG6] a fence ends when its nodes report again',
+    network: [1, 3],
+    play(play) {
+      const { master, standby, world, deciding } = play
+      const pair = [master, standby]
+      for (const { node } of pair) world.freeze(node)
+      play.run(100)
+      deciding.operate({ act: 'fence', nodes: pair.map(({ node }) => node) })
+      play.run(100)
+      for (const { node } of pair) world.thaw(node)
+      play.run(2_000)
+      play.kill(pair)
+      forbid(play, 'RG6 a fence is about one loss', 40_000, () => play.registry.recovery !== null)
+    },
+  },
+  quietFailover: {
+    title: '[RG13] a clean failover stores no record',
+    network: [1, 3],
+    play(play) {
+      const { standby } = play
+      const { view } = standby.disk
+      HISTORIES.failover(play)
+      play.demand('RG13 a failover waits for no record', () => play.master === standby && standby.disk.view === view, 0)
     },
   },
   wayBack: {
