@@ -8,7 +8,6 @@ import type { Created } from '@baton/shared/core/mastership/registry/types'
 import { grantOf } from '@baton/shared/core/mastership/registry/view'
 import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
-import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { openCredential } from '../../support/world/statements.ts'
@@ -236,20 +235,24 @@ export const SCENES = {
     },
   },
   secondRestore: {
-    title: '[RG13] a second restore keeps the mark of the first, although the emptied node shows a grant again',
+    title: '[RG13] a second restore keeps the mark of the first, although the emptied node has got an old disk',
     network: [2, 3],
     play(play) {
       const { master, standby, world, hosts } = play
       const emptied = hosts.find((host) => host !== master && host !== standby)!
+      const copy = emptied.disk.copy()
       const first = play.deciding.another(null)
       play.stopAllBut(first)
       empty(play, emptied)
       play.point(first)
       play.start()
       world.run(10_000, () => play.deciding === first)
-      world.cutEdgeAndCarriers(master.node)
-      world.cutEdgeAndCarriers(standby.node)
-      play.demand('the node shows a grant', () => shownBy(emptied.state).credential !== null, 5_000)
+      // The nodes get the record, but their claims are lost.
+      for (const { node } of hosts) world.cutEdgeOneWay(node, 'requests')
+      world.run(100)
+      play.kill([emptied])
+      emptied.putBack(copy)
+      play.start()
       play.demand('no grant has the mark', () => !play.registry.lastGrant.recovering, 0)
       const second = first.another(null)
       play.stopAllBut(second)
