@@ -174,7 +174,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   defect(
     'founded-again',
     'an empty registry grants epoch 1 although a node has a grant',
-    move('failover', 'empty', 'none'),
+    move('nothing', 'empty', 'none'),
     off(FOUNDING, 'hasGrant && generation === 0'),
   ),
   by(
@@ -192,7 +192,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       'forgetful-witness',
       'members that have lost the same blocks confirm each other',
       disaster([2, 2], 'removal', EMPTIED_MASTER),
-      off('node/peers/seen-acts.ts', '!isWitness'),
+      ['node/peers/seen-acts.ts', '(doubt && { doubt })', '{}'],
     ),
   ),
   defect(
@@ -201,21 +201,18 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     sceneSpec('hiddenMaster'),
     [BEST, 'memory?.hasWitnesses', 'true'],
   ),
-  by(
-    CONTRADICTED,
-    defect(
-      'fenced-mark-falls-back',
-      'a mark that a fence has extended allows a fallback',
-      disaster([2, 2], 'removal', { registry: 'empty', disks: ['lost', 'kept', 'kept'] }, INTACT),
-      off(ADOPT, '(fenced !== undefined && lost.length > 0)'),
-    ),
+  defect(
+    'fenced-mark-falls-back',
+    'a mark that a fence has extended allows a fallback',
+    sceneSpec('fencedMaster'),
+    off(ADOPT, '(fenced !== undefined && lost.length > 0)'),
   ),
   by(
     REPLACED,
     defect(
       'fenced-outsider-unmarked',
       'a fenced node counts as lost only if an old disk has it in the sync set',
-      disaster([1, 3], 'failover', { registry: 'empty', disks: ['lost', 'old', 'old'] }),
+      disaster([1, 3], 'removal', { registry: 'empty', disks: ['old', 'lost', 'old'] }),
       [BEST, '(restore.fenced ?? [])', '[]'],
     ),
   ),

@@ -8,12 +8,14 @@ import type { Created } from '@baton/shared/core/mastership/registry/types'
 import { grantOf } from '@baton/shared/core/mastership/registry/view'
 import { selfRepair } from '@baton/shared/core/node/delivery/self-repair'
 import { explainSlow } from '@baton/shared/core/node/peers/speed'
+import { advisedFence } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { openCredential } from '../../support/world/statements.ts'
 import { putTransaction } from '../../support/world/transactions.ts'
 import { miscounting } from '../faults/miscounting.ts'
 import { HISTORIES } from './mishaps.ts'
+import { operate } from './operator.ts'
 import type { Play } from './play.ts'
 
 interface Scene {
@@ -274,8 +276,8 @@ export const SCENES = {
         first.operate({ act: 'pause', until: (first.clock.wall() + 60_000 + n) as UnixMs })
         first.operate({ act: 'resume' })
       }
-      const { version, lastGrant } = play.registry
-      const late = { ...lastGrant, epoch: (lastGrant.epoch + 1) as Epoch, version, node: standby.node }
+      const { version, lastGrant, syncSet } = play.registry
+      const late = { ...lastGrant, epoch: (lastGrant.epoch + 1) as Epoch, version, node: standby.node, syncSet }
       const second = first.another(null)
       play.stopAllBut(second)
       play.point(second)
@@ -286,6 +288,22 @@ export const SCENES = {
       play.point(third)
       world.run(10_000, () => play.deciding === third)
       play.demand('RG13 the highest token counts', () => play.deciding === third && play.master === master, 0)
+    },
+  },
+  fencedMaster: {
+    title: '[RG13, RC3] a mark that a fence has extended allows no fallback',
+    network: [2, 2],
+    play(play) {
+      const { master, world } = play
+      const to = play.deciding.another(null)
+      play.kill([master])
+      play.stopAllBut(to)
+      play.point(to)
+      play.demand('status advises a fence', () => advisedFence(world, to)?.act === 'fence')
+      play.run(1_000)
+      operate(play, advisedFence(world, to), to)
+      play.demand('RG13 the registry is restored', () => play.deciding === to)
+      forbid(play, 'RC3 a fence allows no fallback', 40_000, () => play.registry.recovery === null)
     },
   },
   liftedFence: {

@@ -3,7 +3,7 @@
  * gone when it arrives. As in the driver, the host abandons an attempt after a timeout and starts another one.
  */
 import type { NodeId } from '@baton/shared/base/ids'
-import { shownBy } from '@baton/shared/core/node/restart/registry-memory'
+import { knowsGrant } from '@baton/shared/core/node/restart/registry-memory'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
@@ -66,8 +66,7 @@ export class Handshakes {
     if (session === null || challengeOf(session) !== challenge) return
     const { toAuthority, toHost, hearsFrom, reaches, authorityOf, welcomed } = this.#ports
     const authority = authorityOf(session)
-    const { credential, memory } = shownBy(host.state)
-    const hasGrant = credential !== null || memory.hearsay !== undefined
+    const hasGrant = knowsGrant(host.state)
     // RG2: only the first process of a new host finds the file of the first start.
     const firstNodes = host.life === 1 ? [] : this.#ports.peersOf(host)
     let greeted = false

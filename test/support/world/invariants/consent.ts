@@ -4,6 +4,7 @@
  */
 
 import type { ClusterId, Hash, Height, NodeId } from '@baton/shared/base/ids'
+import { allProposals } from '@baton/shared/core/chain/consensus/proposal-book'
 import { allVotes } from '@baton/shared/core/chain/consensus/vote-keeper'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
 import type { NodeInput } from '@baton/shared/core/node/io'
@@ -11,7 +12,7 @@ import type { MemoryDisk } from '../../memory-store.ts'
 import type { WorldAuthority } from '../authority.ts'
 import { certificateIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
-import { actsIn, describeVote, textOf } from './recovery-ends.ts'
+import { actsIn, describeProposal, describeVote, textOf } from './recovery-ends.ts'
 import type { InvariantName, Scene, SignedAct } from './scene.ts'
 
 /** A link must have been open for so long before its other end counts as heard. */
@@ -164,7 +165,9 @@ export class Consent {
     if ([this.#left.get(host), archive].some((one) => (one?.tip ?? 0) >= height)) return true
     const { consensus } = state
     if (isOwn || !alive || (consensus.kind !== 'running' && consensus.kind !== 'decided')) return false
-    return [...allVotes(consensus.votes)].some((vote) => textOf(describeVote(vote.cluster, vote)) === textOf(act))
+    const votes = [...allVotes(consensus.votes)].map((vote) => describeVote(vote.cluster, vote))
+    const proposals = [...allProposals(consensus.proposals)].map((one) => describeProposal(one.cluster, one))
+    return [...votes, ...proposals].some((one) => textOf(one) === textOf(act))
   }
 
   #who(holder: Host | undefined, { height }: Promised): string {

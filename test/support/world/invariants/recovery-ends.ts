@@ -115,7 +115,7 @@ export function describeVote(cluster: ClusterId, { height, round, type, block }:
   return { place: `${cluster} ${height}/${round} ${type}`, value: String(block) }
 }
 
-function describeProposal(cluster: ClusterId, proposal: Placed & { validRound: number | null }): Described {
+export function describeProposal(cluster: ClusterId, proposal: Placed & { validRound: number | null }): Described {
   const { height, round, validRound, block } = proposal
   return { place: `${cluster} ${height}/${round} proposal`, value: `${block} from ${validRound}` }
 }
