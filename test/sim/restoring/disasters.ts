@@ -1,5 +1,5 @@
 /**
- * Any members lose any disks and registries at once. `invariants/consent.ts` judges what follows. Unless its limit applies, the chain must also
+ * Any members lose any disks and registries at once. `invariants/consent.ts` judges what follows. Unless a block is lost within its limit, the chain must also
  * run again, with no more help than the product advises.
  */
 import type { Version } from '@baton/shared/base/ids'
@@ -58,7 +58,7 @@ export function playDisaster(plays: readonly Play[], disaster: Disaster): void {
   if (disaster.isDirectoryLost) world.directory.wipe()
   restart(plays, disaster)
 
-  const isForgotten = () => world.watch.consent.forgotten.blocks + world.watch.consent.forgotten.acts > 0
+  // Within the limit, a node that returns late may have another chain than its cluster.
   const hasForked = () => world.watch.consent.forgotten.blocks > 0
   first.run(disaster.startMs + disaster.linksMs, hasForked)
   for (let steps = 0; steps < STEPS_MAX && !hasForked(); steps++) {
@@ -68,7 +68,7 @@ export function playDisaster(plays: readonly Play[], disaster: Disaster): void {
     if (plays.every(votes)) return
     for (const play of plays) if (!votes(play)) followAdvice(play)
   }
-  first.demand('every member votes again', isForgotten, 0)
+  first.demand('every member votes again', hasForked, 0)
 }
 
 function loseDisks(play: Play, { disks, archive, registry }: Loss, copies: ReadonlyMap<Host, Host['disk']>): void {
