@@ -43,7 +43,9 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
     `memberSeen: (state, input, context) => {
       const seen = registerNode(state, input.member)
       if (state.registry.epoch !== 1 || input.member.node !== state.registry.founder) return seen
-      return found(seen.state as never, input.member, input.nonce, context)
+      const founding = { nonce: input.nonce, firstNodes: [] }
+      const registry = { ...seen.state.registry, status: 'unfounded', founding }
+      return foundIfDue({ ...seen, state: { ...seen.state, registry } }, context)
     },`,
     { focus: ['restart', 'cutEdge'], network: [1, 2], safetyMs: 8_000 },
   ),

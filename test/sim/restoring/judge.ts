@@ -48,7 +48,7 @@ function makeMove(play: Play, move: Move): void {
   stage.told(move.after, `under ${copy.master} of ${copy.syncSet}`)
   HISTORIES[move.after](play)
   const known = play.registry
-  play.needsOperator = play.mayEndRecovery = false
+  play.needsOperator = false
   const to = targetOf(play, move, copy)
   stage.told(move.mishap, `on the way to ${move.to}`)
   const last = MISHAPS[move.mishap](play, to, from) ?? to
@@ -84,13 +84,13 @@ function makeMove(play: Play, move: Move): void {
 }
 
 /** RC4: below four members, only an operator ends a recovery that has no fallback. As the command does, this waits until the master has all blocks. */
-function endRecovery({ registry, deciding, world, stage, master, needsOperator, mayEndRecovery }: Play): void {
+function endRecovery({ registry, deciding, world, stage, master, needsOperator }: Play): void {
   if (registry.recovery === null || world.clusters.length >= 4) return
   const { syncSet, needsAll } = registry.recovery.lastClean
   const isAdvised = () =>
     master.events.some(({ event }) => event.kind === 'recovery-stuck' && sameToken(event.token, registry))
   if (syncSet.length > 0 && !(needsAll && isAdvised())) return
-  if (deciding.givenUpBelow === null && !needsOperator && !mayEndRecovery) return
+  if (deciding.givenUpBelow === null && !needsOperator) return
   const { recovery, guard, chain } = master.state
   const isAhead = ({ alive, state }: Host) => alive && state.chain.tip.height > chain.tip.height
   if (!master.alive || recovery === null || !sameToken(guard.token, registry) || stage.hosts.some(isAhead)) return

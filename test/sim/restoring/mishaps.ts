@@ -206,9 +206,6 @@ function decideLate(play: Play, to: EdgeAuthority, from: EdgeAuthority, { node }
   for (const deliver of delayed) deliver()
   play.run(random.pick([0, 1_200]))
   world.thaw(node)
-  // RG13, step 6: no follower may have seen this mark, and then its only log does not count.
-  const { registry } = from.state
-  if (registry.status === 'founded' && registry.recovery?.lastClean.syncSet.length === 1) play.mayEndRecovery = true
 }
 
 function generationOf({ state }: EdgeAuthority) {

@@ -22,8 +22,6 @@ export class Play {
   hosts: readonly Host[]
   /** The manual leaves the next restore to an operator. */
   needsOperator = false
-  /** It leaves only the end of the recovery to one. */
-  mayEndRecovery = false
   readonly #broke: () => boolean
 
   constructor(stage: Stage, random: Random, broke: () => boolean, cluster: ClusterId) {
