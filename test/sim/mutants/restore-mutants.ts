@@ -26,7 +26,12 @@ function defect(name: string, what: string, restoring: Partial<RunSpec>, ...chan
 }
 
 function move(after: Move['after'], to: Move['to'], mishap: Move['mishap'], nodes = 3): Partial<RunSpec> {
-  return { clusters: 1, nodes, plot: { moves: [{ after, to, mishap }] } }
+  return {
+    clusters: 1,
+    nodes,
+    ...(nodes === 2 && { durability: 'preferred' }),
+    plot: { moves: [{ after, to, mishap }] },
+  }
 }
 
 /** Every member has this loss. Nodes start late, and links open later still. */
@@ -59,11 +64,13 @@ const off = (file: string, condition: string): Change => [file, condition, 'fals
 export const RESTORE_MUTANTS: readonly Mutant[] = [
   by(
     'one block per height',
-    defect('backup-not-frozen', 'a backup of the control plane decides', move('removal', 'backup', 'powerCut', 2), [
-      JUDGE,
-      "frozen: 'it is a backup'",
-      'frozen: null',
-    ]),
+    defect(
+      'backup-not-frozen',
+      'a backup of the control plane decides, and allows a fallback to a log that it has not heard',
+      move('removal', 'backup', 'powerCut', 2),
+      [JUDGE, "frozen: 'it is a backup'", 'frozen: null'],
+      off('node/recovery/ending.ts', 'mark.unheard !== undefined'),
+    ),
   ),
   defect(
     'later-view-ignored',
@@ -136,7 +143,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     move('nothing', 'empty', 'liar'),
     off(OFFER, 'now - at < pauseMs'),
   ),
-  defect('hearsay-proves', 'an emptied node shows a grant that its peer has told it', sceneSpec('hiddenMaster'), [
+  defect('hearsay-proves', 'an emptied node shows a grant that its peer has told it', sceneSpec('unheardAddition'), [
     BEST,
     ' && shown.memory?.hearsay === undefined',
     '',
@@ -153,9 +160,10 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ]),
   defect(
     'expired-token-refused',
-    'an empty registry does not admit the nodes of a view',
+    'an empty registry admits neither the nodes of a view nor those of a record',
     sceneSpec('expiredTokens'),
     off(OFFER, '!registry.nodes.has(one.node)'),
+    ['mastership/registry/view.ts', '.map(({ node, key }) => ({ node, key }))', '.slice(0, 0)'],
   ),
   defect('unseen-bar-dropped', 'a replaced registry drops all its bars', sceneSpec('wayBack'), [
     ADOPT,
