@@ -191,14 +191,12 @@ test('[MJ1] an answer from a session that was not asked is ignored', async () =>
   expect((await done).status).toBe(200)
 })
 
-test('[MJ1, RG8] the registry is never frozen or restored, and a dry run is judged by the mirrored state', async () => {
-  for (const name of ['freeze', 'accept-incomplete-restore']) {
-    const answer = await act(OWN_ARBITER, name)
-    expect([answer.status, await answer.json()]).toMatchObject([
-      400,
-      { message: expect.stringContaining('cannot be restored') },
-    ])
-  }
+test('[MJ1, RG8] the registry is never frozen, and a dry run is judged by the mirrored state', async () => {
+  const answer = await act(OWN_ARBITER, 'freeze')
+  expect([answer.status, await answer.json()]).toMatchObject([
+    400,
+    { message: expect.stringContaining('cannot be restored') },
+  ])
   const dry = await act(OWN_ARBITER, 'order', { id: 'o7', node: A, dryRun: true })
   expect([dry.status, await dry.json()]).toMatchObject([
     200,

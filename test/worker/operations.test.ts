@@ -135,7 +135,8 @@ describe('acts', () => {
     const cluster = fresh()
     const frozen = await act(cluster, 'freeze')
     expect(await frozen.json()).toMatchObject({ ok: true, state: null, events: [{ event: 'frozen' }] })
-    expect((await act(cluster, 'raise-generation', { generation: 1 })).status).toBe(200)
+    await TestNode.online(cluster, 'b')
+    expect((await act(cluster, 'fence', { nodes: [] })).status).toBe(200)
     expect((await act(cluster, 'pause', { forMs: 1 })).status).toBe(409)
   })
 

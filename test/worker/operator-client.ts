@@ -35,12 +35,10 @@ export const OPERATION_BODIES: { readonly [Name in OperatorAction['act']]: objec
   'cancel-switchover': {},
   pause: { forMs: 60_000 },
   resume: {},
-  'confirm-fenced': {},
+  fence: { nodes: [] },
   'allow-data-loss': { node: 'c1-a' },
   'end-recovery': {},
   freeze: {},
-  'raise-generation': { generation: 1 },
-  'accept-incomplete-restore': {},
 }
 
 export function bearer(token: string): { readonly authorization: string } {

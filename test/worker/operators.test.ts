@@ -87,7 +87,7 @@ describe('permissions', () => {
 
   test('[ID7] operations that can lose data or split a cluster’s memory are for owners, all others for operators', () => {
     const forOwners = NAMES.filter((name) => OPERATIONS[name].role === 'owner').sort()
-    expect(forOwners).toEqual(['accept-incomplete-restore', 'allow-data-loss', 'end-recovery', 'raise-generation'])
+    expect(forOwners).toEqual(['allow-data-loss', 'end-recovery', 'fence'])
     expect(NAMES.filter((name) => OPERATIONS[name].role === 'viewer')).toEqual([])
   })
 

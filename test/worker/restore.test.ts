@@ -1,14 +1,13 @@
 /** RG8, RG13 from outside: a registry that was restored to an old state, its directory, and what its nodes show. */
 
-import { abortAllDurableObjects, evictDurableObject, runInDurableObject } from 'cloudflare:test'
+import { abortAllDurableObjects, evictDurableObject, reset, runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
 import type { ClusterId, Credential, Epoch, Generation, Jws } from '@baton/shared/base/ids'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
-import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
-import { signStatement } from '@baton/shared/trust/statements'
-import { expect, test, vi } from 'vitest'
-import { OPAQUE_JWS } from '../support/samples/fixed-network.ts'
+import { signStatement, verifyStatement } from '@baton/shared/trust/statements'
+import { beforeEach, expect, test, vi } from 'vitest'
+import { NO_MEMORY } from '../support/samples/no-memory.ts'
 import { eventually } from './eventually.ts'
 import { makeToken, nodeSubject, revocationOf, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
@@ -16,8 +15,12 @@ import { act, view } from './operator-client.ts'
 import { stopClock } from './stopped-clock.ts'
 import { get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
-const clusters = CLUSTERS[Symbol.iterator]()
-const fresh = () => clusters.next().value!
+let clusters: Iterator<ClusterId>
+const fresh = (): ClusterId => clusters.next().value
+beforeEach(async () => {
+  await reset()
+  clusters = CLUSTERS[Symbol.iterator]()
+})
 const REFUSED = { kind: 'refused' } as const
 
 const authorityOf = (cluster: ClusterId) => env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${cluster}`)
@@ -57,21 +60,6 @@ async function forgetInDirectory(cluster: ClusterId): Promise<void> {
     state.storage.sql.exec('DELETE FROM masters WHERE cluster = ?', cluster)
   })
   await evictDurableObject(directory())
-}
-
-function operate(cluster: ClusterId, action: OperatorAction) {
-  const operator = { network: NETWORK, cluster, name: 'ada', role: 'owner', id: 'o', issuedAt: 0, expiresAt: 9e15 }
-  return authorityOf(cluster).operate(cluster, {
-    ...{ against: null, dryRun: false },
-    operator: operator as never,
-    authorization: OPAQUE_JWS,
-    why: 'a restore',
-    action,
-  })
-}
-
-const raise = (generation: number): OperatorAction => {
-  return { act: 'raise-generation', generation: generation as Generation, bars: [], orders: [] }
 }
 
 async function lastEvents(cluster: ClusterId): Promise<{ event: string; why: string; who: string; code: string }[]> {
@@ -126,58 +114,80 @@ test('[RG8] a restored registry is frozen by what a node shows when the director
   expect(await b.claim(REFUSED)).toMatchObject({ ok: false, code: 'CLUSTER_FROZEN' })
 })
 
-test('[RG8] the procedure: freeze, raise the generation, then every node is asked, and shows what it holds', async () => {
+/** The nodes answer a frozen registry with this view, and then promise its offer. */
+async function restoreBy(view: RegistryView, ...nodes: TestNode[]): Promise<RegistryView> {
+  const { show, promise } = showing(view)
+  for (const node of nodes) await show(node, null)
+  for (const node of nodes) await promise(node)
+  return nodes[0]!.seeState(({ generation, frozen }) => generation > view.generation && frozen === null)
+}
+
+test('[RG8, RG13] a registry that an operator has frozen restores itself from what its nodes show', async () => {
   const cluster = fresh()
   const { copy, nodes } = await switched(cluster)
   const [a, b, c] = nodes
-  const held = { credential: b.known.credential, reshape: b.known.reshape ?? null }
+  const held = b.known
+  stopClock()
   await putBack(cluster, copy)
   await forgetInDirectory(cluster)
-  for (const node of [a, b, c]) await node.connect()
-  expect(await operate(cluster, { act: 'freeze' })).toMatchObject({ ok: true, state: { frozen: 'ada: a restore' } })
-  expect(await operate(cluster, raise(0))).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
-  expect(await operate(cluster, raise(1))).toMatchObject({ ok: true })
-  for (const node of [a, b, c]) expect(await node.take('wantShown')).toMatchObject({ offer: null })
-
-  // A was disconnected when it lost its mastership, so it holds an older grant.
-  a.show()
-  b.show(held)
-  await b.seeState(({ frozen }) => frozen === `restore in progress: waiting for the grants of ${c.node}`)
-  expect(await b.claim({ kind: 'own' })).toMatchObject({ ok: false, code: 'CLUSTER_FROZEN' })
-  // C has the grant from a broadcast that the reshape came with. One node that can show it is enough.
-  c.show({ credential: held.credential, reshape: null })
-  const restored = await b.seeState(({ frozen }) => frozen === null)
-  expect(restored).toMatchObject({
-    generation: 1,
-    epoch: 2,
-    master: b.node,
-    syncSet: [b.node, c.node],
-    recovering: false,
+  for (const node of nodes) await node.connect()
+  await act(cluster, 'freeze')
+  expect(await restoreBy(held, b, a, c)).toMatchObject({ generation: 1, epoch: 2, master: b.node, recovering: false })
+  expect(await a.claim(REFUSED, { generation: 1, epoch: 3, version: b.known.version } as never)).toMatchObject({
+    code: 'NOT_ELECTABLE',
   })
-  expect(await a.claim(REFUSED)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
   expect(await b.claim({ kind: 'own' })).toMatchObject({
     ok: true,
     state: { generation: 1, epoch: 3, master: b.node, syncSet: [b.node, c.node] },
   })
   expect((await lastEvents(cluster)).map(({ event }) => event)).toEqual(
-    expect.arrayContaining(['frozen', 'generation-raised', 'shown', 'restored', 'granted']),
+    expect.arrayContaining(['frozen', 'generation-raised', 'restored', 'granted']),
   )
 })
+
+test.each([
+  ['a freeze by an operator', 0, { frozen: 'ada: a restore' }],
+  ['a raised generation', 1, { restore: { shown: [], elsewhere: null } }],
+])('[RG13] a registry that 0.6.0 has stored during %s restores itself', async (_, generation, stored) => {
+  const nodes = await threeNodes(fresh())
+  const { record: __, ...held } = await storeAsReleased(nodes, generation, stored)
+  expect(await restoreBy(held, ...nodes)).toMatchObject({ generation: generation + 1, recovering: false })
+})
+
+test('[RG13] a restore that 0.6.0 has begun without a node goes on after a fence of that node', async () => {
+  const [a, b, c] = await threeNodes(fresh())
+  const restore = { shown: [], elsewhere: null, only: [a.node, b.node] }
+  const held = await storeAsReleased([a, b], 1, { offer: '1-session', restore })
+  expect((await a.report({ token: held })).frozen).toContain(c.node)
+  await a.take('wantShown')
+  await act(a.cluster, 'fence', { nodes: [c.node] })
+  for (const node of [a, b]) await showing(held).promise(node)
+  await a.seeState(({ generation, frozen }) => generation === 2 && frozen === null)
+})
+
+/** Writes these fields into the row of the registry, and connects the nodes again. Returns their last view. */
+async function storeAsReleased(nodes: readonly TestNode[], generation: number, fields: object): Promise<RegistryView> {
+  const { cluster, known } = nodes[0]!
+  stopClock()
+  const copy = await copyOf(cluster)
+  const row = copy.cluster![0]!
+  const registered = JSON.stringify({ ...JSON.parse(String(row.registered)), ...fields })
+  await putBack(cluster, { ...copy, cluster: [{ ...row, generation, registered }] })
+  for (const node of nodes) await node.connect()
+  return known
+}
 
 test('[RG8] what the directory knows also counts as evidence in a restore', async () => {
   const cluster = fresh()
   const { copy, nodes } = await switched(cluster)
-  const [a, b, c] = nodes
-  const held = { credential: b.known.credential, reshape: b.known.reshape ?? null }
+  const [a, b] = nodes
+  const old = a.known
+  stopClock()
   await putBack(cluster, copy)
-  expect(await operate(cluster, raise(1))).toMatchObject({ ok: true })
-  for (const node of [a, b, c]) await node.connect()
-  // All nodes that the old registry considers its sync set have answered, but the directory knows of a later master.
-  a.show()
-  await a.seeState(({ frozen }) => frozen === `restore in progress: waiting for the grants of ${b.node}`)
-  b.show(held)
-  c.show(held)
-  expect(await b.seeState(({ frozen }) => frozen === null)).toMatchObject({ master: b.node, syncSet: [b.node, c.node] })
+  for (const node of nodes) await node.connect()
+  await a.seeState(({ frozen }) => frozen !== null)
+  // All nodes show the first grant, as after their disks were put back.
+  expect(await restoreBy(old, ...nodes)).toMatchObject({ epoch: 2, master: b.node })
 })
 
 test('[RG8] an invalid statement shows nothing: it is logged, and ends no session', async () => {
@@ -223,6 +233,10 @@ async function emptied(view: RegistryView) {
   stopClock()
   await putBack(view.cluster, {})
   await forgetInDirectory(view.cluster)
+  return showing(view)
+}
+
+function showing(view: RegistryView) {
   const nodes = view.members.map(({ node }) => node)
   const show = (node: TestNode, promised: Jws | null) => {
     node.state = view
@@ -256,7 +270,7 @@ test('[RG13] an empty registry offers when every node has answered, takes no for
   await promise(b)
   const { offer } = await c.take('wantShown', (asked) => asked.offer !== null)
   const forged = offer!.replace(/[^.]+$/, c.certificate.split('.')[2]!) as Jws
-  expect((await show(c, forged)).frozen).toContain(`waiting for ${c.node}.`)
+  expect((await show(c, forged)).frozen).toContain(`restore in progress. It waits for ${c.node}.`)
   // The offer and the promises are on disk.
   await evictDurableObject(authorityOf(cluster))
   expect(await show(c, offer)).not.toHaveProperty('frozen')
@@ -267,34 +281,78 @@ test('[RG13] an empty registry offers when every node has answered, takes no for
   })
 })
 
-test.each([
-  ['a node before 0.6.0', () => ({})],
-  [
-    'a node that must re-sync',
-    ({ credential: hearsay }: RegistryView) => {
-      const memory = { promised: null, nodes: [], recovered: null, view: null, hearsay, isStored: false }
-      return { credential: null, reshape: null, memory }
-    },
-  ],
-])('[RG13] an empty registry takes the certificate of a lost master from the grant that %s shows', async (_, shown) => {
-  const cluster = fresh()
-  const [a, b] = await threeNodes(cluster)
-  const view = await b.seeState(({ syncSet }) => syncSet.length === 2)
-  await emptied(view)
-  const enter = async () => {
+test.each(['credential', 'hearsay'])(
+  '[RG13] an empty registry takes the certificate of a lost master from the grant that a node shows as %s',
+  async (form) => {
+    const cluster = fresh()
+    const [a, b] = await threeNodes(cluster)
+    const view = b.known
+    await emptied(view)
     await b.connect({ hasGrant: true })
-    b.state = view
-    b.show(shown(view))
-    return b.report()
+    const show = (promised: Jws | null) => {
+      b.state = view
+      const memory = { ...NO_MEMORY, promised }
+      b.show(
+        form === 'hearsay'
+          ? { credential: null, reshape: null, memory: { ...memory, hearsay: view.credential } }
+          : { memory },
+      )
+      return b.report()
+    }
+    expect((await show(null)).frozen).toContain(`It waits for ${a.node}.`)
+    await act(cluster, 'fence', { nodes: [a.node] })
+    await show((await b.take('wantShown', ({ offer }) => offer !== null)).offer)
+    const restored = await b.seeState(({ generation, frozen }) => generation === 1 && frozen === null)
+    expect(restored).toMatchObject({ master: a.node, recovering: true })
+  },
+)
+
+test.each([
+  ['the authority has signed', true],
+  ['a node has forged', false],
+])(
+  '[RG13] a bar comes back from one standby only in a record that the authority has signed: %s',
+  async (_, isSigned) => {
+    const cluster = fresh()
+    const [a, b, c] = await threeNodes(cluster)
+    const before = a.known
+    await act(cluster, 'evict', { id: 'o-1', node: c.node })
+    const barred = await b.seeState(({ bars }) => bars.length > 0)
+    const read = await verifyStatement('record', barred.record!, [(await keyOf('authority')).publicKey])
+    if (!read.ok) throw new Error(read.why)
+    const record = isSigned ? barred.record : await signStatement('record', read.payload, b.keys.privateKey)
+    const { enter, promise } = await emptied(before)
+    for (const node of [a, b, c]) await enter(node)
+    for (const node of [a, c]) await promise(node)
+    await showing({ ...barred, record }).promise(b)
+    const { bars } = await a.seeState(({ generation, frozen }) => generation === 1 && frozen === null)
+    expect(bars).toEqual(isSigned ? [c.node] : [])
+  },
+)
+
+test('[RG13, ID3] a record admits a node with an expired join token to an empty registry, but no other key and no forged record', async () => {
+  const cluster = fresh()
+  await TestNode.online(cluster, 'a')
+  const made = await makeToken(cluster, { uses: 2 })
+  const joined = await tokenNode(made, 'n')
+  const view = (await joined.connect()).state!
+  await emptied(view)
+  vi.mocked(Date.now).mockReturnValue(made.token.expiresAt)
+  const greet = async (node: TestNode, record: Jws, keys = node.keys) => {
+    await node.open()
+    const proof = await node.proof((await node.take('challenge')).challenge, { hasGrant: true }, keys)
+    node.send({ t: 'hello', certificate: node.certificate, proof, record })
+    return node
   }
-  expect((await enter()).frozen).toContain(`It waits for ${a.node}.`)
-  await act(cluster, 'raise-generation', { generation: 1 })
-  await enter()
-  await act(cluster, 'accept-incomplete-restore', {})
-  expect(await b.seeState(({ generation, frozen }) => generation === 1 && frozen === null)).toMatchObject({
-    master: a.node,
-    recovering: true,
-  })
+  const other = await keyOf('another key')
+  const forged = view.record!.replace(/[^.]+$/, joined.certificate.split('.')[2]!) as Jws
+  for (const refused of [
+    await greet(await tokenNode(made, 'n', { key: other.publicKey }), view.record!, other),
+    await greet(await tokenNode(made, 'o'), view.record!),
+    await greet(joined, forged),
+  ])
+    expect(await refused.take('refused')).toMatchObject({ code: 'TOKEN_EXPIRED' })
+  expect(await (await greet(joined, view.record!)).take('welcome')).toMatchObject({ state: null })
 })
 
 test('[RG13, ID3, ID8] an empty registry admits a named node whose join token has expired, and does not wait for a revoked one', async () => {

@@ -90,6 +90,16 @@ export const PAYLOADS: StatementPayloads = {
   },
   reshape: { ...underToken, version: 8 as Version, node: C1A, syncSet: [C1A] },
   offer: { network: underToken.network, cluster: underToken.cluster, generation: 1 as Generation, id: '1-session' },
+  record: {
+    ...underToken,
+    version: 9 as Version,
+    granted: { generation: 0 as Generation, epoch: 3 as Epoch },
+    lastClean: { token: { generation: 0 as Generation, epoch: 2 as Epoch }, syncSet: [C1A], short: [C1B] },
+    overruled: null,
+    ...{ bars: [C1B], quarantine: [], orders: [], pause: null, switchover: null },
+    seen: ['order-1'],
+    nodes: [{ node: C1A, key: NODE.publicKey }],
+  },
   syncSet: { ...underToken, version: 9 as Version, syncSet: [C1A], reshape: OPAQUE_JWS },
   claim: {
     ...underToken,

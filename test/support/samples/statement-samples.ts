@@ -10,6 +10,7 @@ export const SIGNERS = {
   reshape: NODE,
   syncSet: AUTHORITY,
   offer: AUTHORITY,
+  record: AUTHORITY,
   claim: NODE,
   resignation: NODE,
   session: NODE,

@@ -255,7 +255,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c1: { policy: { ...overviewOf({}).clusters[0]!.policy, recovery: 'operator' } },
     },
     {},
-    /To do: Go on only if .* switched off: c1-n1, c1-n2.*baton recovery confirm-fenced c1/s,
+    /To do: Go on only if .* switched off: c1-n1, c1-n2.*baton fence c1-n1 c1-n2/s,
   ],
   [
     'one restored member recovers by itself',
@@ -463,11 +463,9 @@ test.each<[string, Record<string, object>, object, RegExp]>([
   expect(diagnosisLines(found).join('\n')).toMatch(advice)
 })
 
-test.each([
-  [9, 'baton recovery end c1'],
-  [4, 'baton recovery continue c1'],
-])('[DG4, RC5] a stuck master at height %i of 9 is told: %s', (height, command) => {
-  const stuck = { c1: { recovering: true }, 'c1-n1': { ...alerts('recovery-stuck'), height } }
+test('[DG4, RC5] a stuck master is told to continue with what is here', () => {
+  const stuck = { c1: { recovering: true }, 'c1-n1': alerts('recovery-stuck') }
+  const command = 'baton recovery continue c1'
   expect(diagnose(overviewOf(stuck, STANDS)).problems[0]!.plan.steps.at(-1)).toMatchObject({ command })
 })
 
@@ -480,7 +478,7 @@ test('[DG4] why a node cannot start comes before a problem of other clusters tha
 
 test.each([
   [{}, /To do: Wait/],
-  [{ policy: { ...POLICY, recovery: 'operator' } }, /To do: Make sure .*baton recovery confirm-fenced c1/s],
+  [{ policy: { ...POLICY, recovery: 'operator' } }, /To do: Make sure .*baton recovery continue c1/s],
   [{ pause: { by: 'ann', why: 'work', until: 9 } }, /To do: .*baton resume c1/s],
 ])('[DG4, RG6] one member without a log does not vote, and waits only if that helps: %#', (c1, advice) => {
   const emptied = nodesWith(({ node }) => /c1/.test(node), alerts('resync'))

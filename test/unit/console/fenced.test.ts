@@ -12,14 +12,17 @@ test('[DG4, RG6] no view asks again for a confirmation that counts, and each doe
   const askingAfter = async (ms: number) => {
     world.run(ms)
     const texts = (await views.poll()).map(({ overview }) => JSON.stringify(summaryOf(diagnose(overview)).problems))
-    return [...new Set(texts.map((text) => text.includes('baton recovery confirm-fenced c1')))]
+    return [...new Set(texts.map((text) => text.includes('baton fence c1-')))]
   }
   world.run(5_000)
-  // No other master witnesses the silence of c1, so no grant follows.
+  // The third node is barred, so no grant follows.
+  const { syncSet, members } = authority!.view()!
+  const { node: third } = members.find(({ node }) => !syncSet.includes(node))!
+  authority!.operate({ act: 'evict', id: 'e-1', node: third })
   for (const { node } of world.nodesOf('c2')) world.kill(node)
-  for (const node of authority!.view()!.syncSet) world.kill(node)
+  for (const node of syncSet) world.kill(node)
   expect(await askingAfter(10_000)).toEqual([true])
-  authority!.operate({ act: 'confirm-fenced' })
+  authority!.operate({ act: 'fence', nodes: syncSet })
   expect(await askingAfter(5 * policy.recoverAfterMs)).toEqual([false])
   authority!.restart()
   expect(await askingAfter(10_000)).toEqual([true])

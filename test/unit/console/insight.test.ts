@@ -169,7 +169,7 @@ describe('after a restart', () => {
       { code: 'node-down' },
     ])
     expect(told({ 'c1-n1': { up: false }, 'c1-n2': restarted('c1-n1', { recovery: 'operator' }) })).toMatchObject([
-      { code: 'master-down', detail: expect.stringContaining('baton recovery confirm-fenced c1') },
+      { code: 'master-down', detail: expect.stringContaining('baton fence c1-n1') },
     ])
     expect(told({ 'c1-n2': restarted('c1-n1') }).map(({ code }) => code)).toEqual(['node-waits', 'no-failover'])
   })

@@ -104,15 +104,15 @@ test('[DG2] a takeover is told for ten minutes', () => {
 })
 
 test.each([
-  ['hosts', { up: false }],
-  ['logs', { obstacles: ['log-incomplete'] }],
+  ['hosts', { up: false }, 'baton fence c1-n1 c1-n2'],
+  ['logs', { obstacles: ['log-incomplete'] }, 'baton recovery continue c1'],
 ])(
   '[DG4, RG6] a sync set without its %s is not asked to confirm the fencing while a confirmation counts',
-  (_, lost) => {
+  (_, lost, command) => {
     const isAdvised = (isFenced: boolean) => {
       const c1 = { policy: { ...POLICY, recovery: 'operator' }, isFenced }
       const { problems } = summaryOf(diagnose(overviewOf({ c1, 'c1-n1': lost, 'c1-n2': lost })))
-      return JSON.stringify(problems).includes('baton recovery confirm-fenced c1')
+      return JSON.stringify(problems).includes(command)
     }
     expect([false, true].map(isAdvised)).toEqual([true, false])
   },
@@ -168,15 +168,8 @@ test.each([
   expect(summaryOf(diagnose(merged))).toMatchObject({ well: false, cause: 'frozen' })
 })
 
-test('[DG4, RG13] a node says that a freeze needs its operator, so the advice does not end with a start', () => {
-  const stepsWith = (cause?: string) =>
-    stepsOf({
-      c1: { source: 'member', frozen: 'ann: work' },
-      'c1-n1': { health: [{ code: 'cluster-frozen', why: 'ann: work', cause }] },
-      'c1-n3': { up: false },
-    })
-  expect(stepsWith()).toEqual(['start c1-n3'])
-  expect(stepsWith('frozen-by-operator')).toEqual(['start c1-n3', 'decide'])
+test('[DG4, RG13] the advice for a frozen registry is to start the node that it waits for', () => {
+  expect(stepsOf({ c1: { source: 'member', frozen: 'ann: work' }, 'c1-n3': { up: false } })).toEqual(['start c1-n3'])
 })
 
 test('[DG4] the advice of an alert stands with its own cause, before the page that has it', () => {

@@ -110,7 +110,7 @@ test('[RG2] the master of a signer names its standby, not the ordinary node, and
   expect(health(world, 'c1-n1').returning).toMatch(words)
   expect(told(world).text).toMatch(words)
   expect(told(world).lines[0]).toMatch(/^NO: c1 does not vote now/)
-  operate(world, 'c1', { act: 'confirm-fenced' })
+  operate(world, 'c1', { act: 'fence', nodes: ['c1-n2' as never] })
   recovers(world, 'c1-n1')
   world.run(1_000)
   // SG10: the validator does not wait for the recovery of Baton's own chain.
@@ -128,7 +128,7 @@ test('[RG2] the master of a signer names its standby, not the ordinary node, and
 
 test('[RG2] a restarted standby whose claim is refused names its master, and is not counted on', () => {
   const world = restarted(['c1-n2'], { policy: { recovery: 'operator' } })
-  const words = /master c1-n1\.\sStart c1-n1.*baton recovery confirm-fenced c1.*baton recovery end c1/s
+  const words = /master c1-n1\.\sStart c1-n1.*baton fence c1-n1.*baton recovery continue c1/s
   expect(health(world, 'c1-n2').restarted).toMatch(words)
   const { text, couldFailOver, switchover, alerts } = told(world)
   expect(text).toMatch(words)

@@ -117,7 +117,7 @@ test.each([
 ] as const)('[RC3 RG2 SG1] a cluster that %s recovers only when told to, and never falls back', (_, options) => {
   const world = withoutStandby({ clusters: 1, ...options })
   expect(world.run(2 * RECOVER_AFTER, () => world.masterOf('c1') !== null)).toBe(false)
-  operate(world, 'c1', { act: 'confirm-fenced' })
+  operate(world, 'c1', { act: 'fence', nodes: ['c1-n2' as never] })
   const host = recovers(world, 'c1-n1')
   staysRecovering(world, host, 3 * RECOVER_AFTER)
   world.start('c1-n2')

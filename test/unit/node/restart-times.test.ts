@@ -152,7 +152,7 @@ describe.each(['master', 'standby'] as const)('a cluster restarts, and its %s st
     const [away] = restart(network, ['c1'])
     expect(world.run(2 * RECOVER_AFTER_MS, () => world.masterOf('c1') !== null)).toBe(false)
     if (awaited === 'that node') world.start(away!.node)
-    else operate(world, 'c1', { act: 'confirm-fenced' })
+    else operate(world, 'c1', { act: 'fence', nodes: [away!.node] })
     network.goesOnWithin(1_500)
     expect(network.endings).toEqual(awaited === 'that node' ? [] : ['height'])
   })

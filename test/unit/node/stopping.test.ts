@@ -111,6 +111,11 @@ describe('whether a node can stop', () => {
   const ordinary = (world: World) => ['c1-n2', 'c1-n3'].find((node) => node !== standby(world))!
   const killOrdinary = (world: World) => world.kill(ordinary(world))
   const well = () => {}
+  /** The registry cannot restore itself without the ordinary node. */
+  const freeze = (world: World) => {
+    killOrdinary(world)
+    operate(world, 'c1', { act: 'freeze' })
+  }
   /** For the master, the standby, and the ordinary node if one runs. */
   const CASES: [string, Partial<WorldOptions>, (world: World) => void, readonly boolean[]][] = [
     ['two nodes', {}, well, [true, true]],
@@ -118,7 +123,7 @@ describe('whether a node can stop', () => {
     ['no control plane', { nodes: 3 }, (world) => world.cutEdge(), [false, false, true]],
     ['a pause', {}, (world) => pause(world, HOUR), [false, true]],
     ['a pause that is over', {}, (world) => pause(world, 500), [true, true]],
-    ['a frozen registry', {}, (world) => operate(world, 'c1', { act: 'freeze' }), [false, false]],
+    ['a frozen registry', { nodes: 3 }, freeze, [false, false]],
     ['two nodes that are both required', { durability: 'required' }, well, [false, false]],
     ['two of three required', { nodes: 3, durability: 'required' }, well, [true, true, true]],
     ['two of three required, one lost', { nodes: 3, durability: 'required' }, killOrdinary, [false, false]],

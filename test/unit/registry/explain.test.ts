@@ -1,4 +1,4 @@
-import type { Generation, Instant, LogIndex, UnixMs } from '@baton/shared/base/ids'
+import type { Instant, LogIndex, UnixMs } from '@baton/shared/base/ids'
 import { activeAlerts } from '@baton/shared/core/mastership/registry/alerts'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import { describe, expect, test } from 'vitest'
@@ -122,7 +122,7 @@ describe('the explanation', () => {
       'c1 has no master and does not vote: c1-a lost the log, and no running node has a complete one.',
     )
     expect(text).toContain('Start c1-b if the disk is intact')
-    expect(text).toContain('baton recovery allow-data-loss NODE')
+    expect(text).toContain('baton recovery continue c1')
     cluster.register(B)
     cluster.report(B, lost)
     expect(told(cluster).text).not.toContain('Start c1-b')
@@ -133,7 +133,7 @@ describe('the explanation', () => {
     cluster.claim(C, LOST)
     const { text } = told(cluster)
     expect(text).toContain('Start c1-a, c1-b: an intact disk ends the recovery at once.')
-    expect(text).toContain('baton recovery end c1')
+    expect(text).toContain('baton recovery continue c1')
   })
 
   test('[RG9, EL8] lists orders, evictions and planned switches, and what ends each of them', () => {
@@ -154,7 +154,8 @@ describe('the explanation', () => {
     expect(told(cluster)).toMatchObject({ couldFailOver: false, alerts: [], candidates: [] })
     cluster.operator({ act: 'freeze' })
     expect(told(cluster).alerts).toEqual(['cluster-frozen'])
-    cluster.operator({ act: 'raise-generation', generation: 1 as Generation, bars: [], orders: [] })
+    cluster.register(A)
+    expect(cluster.fence()).toEqual({ ok: true })
     expect(told(cluster).alerts).toEqual(['cluster-frozen'])
   })
 })

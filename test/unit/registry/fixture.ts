@@ -27,16 +27,19 @@ import type {
   RequestRef,
 } from '@baton/shared/core/mastership/registry/messages'
 import {
+  type Created,
   type FoundedRegistry,
   type RegisteredNode,
   type Registry,
   type RegistryState,
+  type Shown,
   type StoredGrant,
   startAuthority,
 } from '@baton/shared/core/mastership/registry/types'
 import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
-import type { OrderView } from '@baton/shared/formats/registry-view'
+import type { Offer, RegistryMemory } from '@baton/shared/formats/registry-memory'
+import type { SessionProof } from '@baton/shared/formats/statements/session-proof'
 import type { Claim, ClaimEvidence, Grant, Reshape, Resignation } from '@baton/shared/formats/statements/types'
 import { expect } from 'vitest'
 import { ARBITER_KEYS } from '../../support/samples/arbiter-nodes.ts'
@@ -76,6 +79,9 @@ export function token(epoch: number, generation = 0): Token {
   return { generation: generation as Generation, epoch: epoch as Epoch }
 }
 
+/** What a node shows besides its grant and reshape. */
+export type Kept = Partial<RegistryMemory<Offer>> & Pick<Shown, 'record'>
+
 export class RegistryUnderTest {
   state: RegistryState
   /** Virtual time in ms. */
@@ -107,13 +113,18 @@ export class RegistryUnderTest {
   }
 
   /** Registers a node with a new session. */
-  register(node: NodeId, overrides: Partial<RegisteredNode> = {}): RegistryStep {
+  register(
+    node: NodeId,
+    overrides: Partial<RegisteredNode> = {},
+    proof: Pick<SessionProof, 'hasGrant' | 'firstNodes'> = {},
+  ): RegistryStep {
     this.sessions += 1
     const session = `session-${this.sessions}`
     const seen = this.send({
       kind: 'memberSeen',
       member: registeredNode(node, overrides),
       nonce: `challenge-${session}`,
+      ...proof,
     })
     this.send({ kind: 'sessionOpened', node, session })
     return seen
@@ -130,10 +141,11 @@ export class RegistryUnderTest {
   }
 
   report(node: NodeId, overrides: Partial<Report> = {}): RegistryStep {
+    const { registry } = this.state
     const report: Report = {
       report: 1,
-      token: this.token,
-      role: node === this.registry.master ? 'master' : 'follower',
+      token: registry.status === 'founded' ? this.token : token(0),
+      role: registry.status === 'founded' && node === registry.master ? 'master' : 'follower',
       stalled: false,
       durableIndex: 10 as LogIndex,
       height: 1,
@@ -212,27 +224,46 @@ export class RegistryUnderTest {
     return outcomeOf(this.send({ kind: 'verified', from: REQUEST, node, token: at, height: 7 }))
   }
 
-  /** The node shows in its current session what it holds. */
-  shows(node: NodeId, grant: StoredGrant | null, reshape: Partial<Reshape> | null = null): RegistryStep {
-    const shownGrant = grant === null ? null : grantOf(grant)
-    const shownReshape = reshape === null || grant === null ? null : reshapeOf(grant, reshape)
+  /** The node shows in its current session what it holds. It has promised the registry's offer, if there is one. */
+  shows(
+    node: NodeId,
+    grant: StoredGrant | null,
+    reshape: Partial<Reshape> | null = null,
+    kept: Kept = {},
+  ): RegistryStep {
+    const { generation, offer: id } = this.state.registry as Created
+    const promised = id === undefined ? null : { network: NETWORK, cluster: CLUSTER, generation, id }
+    const { record, ...memory } = kept
     return this.send({
       kind: 'shown',
       node,
       session: this.session(node),
-      grant: shownGrant,
-      reshape: shownReshape,
-      memory: NO_MEMORY,
+      grant: grant && grantOf(grant),
+      reshape: reshape && grant && reshapeOf(grant, reshape),
+      memory: { ...NO_MEMORY, promised, ...memory },
+      record,
     })
+  }
+
+  /** RG13: the registry is frozen, and all its nodes answer with this grant, so it makes an offer. */
+  offer(grant = this.registry.lastGrant): void {
+    this.operator({ act: 'freeze' })
+    const nodes = [...(this.state.registry as Created).nodes.keys()]
+    const { at = 0, pauseMs = 0 } = this.state.hearing.offered ?? {}
+    this.now = Math.max(this.now, at + pauseMs)
+    for (const node of nodes) this.register(node)
+    for (const node of nodes) this.shows(node, grant)
+    this.report(A, { token: grant })
+    expect(this.state.registry).toMatchObject({ frozen: null, restore: {} })
+  }
+
+  fence(...nodes: NodeId[]): Outcome {
+    return this.operator({ act: 'fence', nodes })
   }
 
   /** The storage is put back to an earlier state, and the authority starts with that older registry. */
   restore(registry: Registry): void {
     this.state = startAuthority(registry, this.now as Instant)
-  }
-
-  raise(generation: number, bars: readonly NodeId[] = [], orders: readonly OrderView[] = []): Outcome {
-    return this.operator({ act: 'raise-generation', generation: generation as Generation, bars, orders })
   }
 
   recovered(node: NodeId, by: RecoveredBy, at = this.token): Outcome {

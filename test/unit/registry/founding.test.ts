@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { A, B, foundedCluster, outcomeOf, REQUEST, RegistryUnderTest, token } from './fixture.ts'
+import { A, B, C, foundedCluster, outcomeOf, REQUEST, RegistryUnderTest, token } from './fixture.ts'
 
 test('[RG2] grants epoch 1 once, to the founder named at creation, with only itself in the sync set', () => {
   const cluster = new RegistryUnderTest()
@@ -18,6 +18,41 @@ test('[RG2, EL5] the founder’s grant repeats the challenge of the session that
   cluster.create()
   cluster.register(A)
   expect(cluster.registry.lastGrant.nonce).toBe(`challenge-${cluster.session(A)}`)
+})
+
+/** The founder has registered, and names two more first nodes. */
+function awaitingFirstNodes(): RegistryUnderTest {
+  const cluster = new RegistryUnderTest()
+  cluster.create()
+  cluster.register(A, {}, { firstNodes: [A, B, C] })
+  return cluster
+}
+
+test('[RG2] the founder gets epoch 1 only when all its first nodes have registered without a grant', () => {
+  const cluster = awaitingFirstNodes()
+  cluster.register(B)
+  expect(cluster.granted).toEqual([])
+  cluster.register(C)
+  expect(cluster.granted).toMatchObject([{ ...token(1), node: A, nonce: `challenge-${cluster.session(A)}` }])
+})
+
+test.each([A, B])('[RG2, RG13] an empty registry freezes when %s knows a grant, and founds nothing', (node) => {
+  const cluster = awaitingFirstNodes()
+  cluster.register(node, {}, { hasGrant: true })
+  cluster.register(C)
+  cluster.register(A)
+  expect(cluster.state.registry).toMatchObject({ status: 'unfounded', frozen: expect.stringContaining(node) })
+})
+
+test('[RG2, RG8] without a first node that an operator has fenced, the founder begins by recovering', () => {
+  const cluster = awaitingFirstNodes()
+  cluster.register(B)
+  for (const node of [A, B]) cluster.shows(node, null)
+  expect(cluster.fence()).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining(C) })
+  expect(cluster.fence(C)).toEqual({ ok: true })
+  for (const node of [A, B]) cluster.shows(node, null)
+  cluster.report(B)
+  expect(cluster.granted).toMatchObject([{ ...token(1, 1), node: A, recovering: true, lastClean: { syncSet: [] } }])
 })
 
 test('[RG2] refuses requests before the founding', () => {

@@ -124,13 +124,12 @@ describe('a frozen registry', () => {
     expect(cluster.last?.events).toMatchObject([{ event: 'verified-refused', code: 'CLUSTER_FROZEN' }])
   })
 
-  test('[RG8] stays frozen across restarts of the authority, until the generation is raised', () => {
+  test('[RG8] stays frozen across restarts of the authority, until its nodes have answered', () => {
     const cluster = frozen()
     cluster.restart()
     for (const node of [A, B, C]) cluster.register(node)
     expect(cluster.claim(A, { kind: 'own' })).toMatchObject(FROZEN)
-    expect(cluster.raise(0)).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
-    expect(cluster.raise(1)).toEqual({ ok: true })
+    cluster.offer()
     expect(cluster.registry).toMatchObject({ frozen: null, generation: 1 })
   })
 

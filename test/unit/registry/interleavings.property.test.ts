@@ -61,7 +61,8 @@ const act = fc.oneof(
   fc.constant<OperatorAction>({ act: 'cancel-switchover' }),
   { weight: 3, arbitrary: fc.record({ act: fc.constant('clear' as const), node }) },
   fc.record({ act: fc.constant('pause' as const), until: fc.nat(60_000).map((ms) => (10_000 + ms) as UnixMs) }),
-  fc.constantFrom<OperatorAction>({ act: 'resume' }, { act: 'end-recovery' }, { act: 'confirm-fenced' }),
+  fc.constantFrom<OperatorAction>({ act: 'resume' }, { act: 'end-recovery' }),
+  fc.record({ act: fc.constant('fence' as const), nodes: fc.uniqueArray(node) }),
   fc.record({ act: fc.constant('allow-data-loss' as const), node }),
 )
 
@@ -148,16 +149,13 @@ function note(
   if (after.generation > before.generation) seen.raised += 1
 }
 
-/** When the registry is frozen, an operator raises the generation, and the nodes show what the registry gave them. */
+/** When the registry is frozen, it makes an offer, and the nodes show what the registry gave them. */
 function thaw(cluster: RegistryUnderTest): void {
   const { registry } = cluster.state
   if (registry.status !== 'founded' || registry.frozen === null) return
-  cluster.raise(registry.generation + 1)
+  cluster.offer()
   const { lastGrant, syncSet } = registry
-  for (const one of syncSet) {
-    cluster.register(one)
-    cluster.shows(one, lastGrant)
-  }
+  for (const one of registry.nodes.keys()) cluster.shows(one, lastGrant)
   expect(cluster.registry).toMatchObject({ restore: null, master: registry.master, syncSet })
 }
 

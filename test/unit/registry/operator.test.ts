@@ -1,7 +1,9 @@
-import type { LogIndex } from '@baton/shared/base/ids'
+import type { Instant, LogIndex, UnixMs } from '@baton/shared/base/ids'
+import { permissionsInForce } from '@baton/shared/core/mastership/registry/eligibility/permissions'
 import { viewOf } from '@baton/shared/core/mastership/registry/view'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, lostCluster, outcomeOf, POLICY, REQUEST } from './fixture.ts'
+import { restored } from './restored.ts'
 
 const LOST = { kind: 'lost', forMs: POLICY.recoverAfterMs } as const
 
@@ -51,22 +53,56 @@ describe('allow-data-loss', () => {
   })
 })
 
-describe('confirm-fenced', () => {
-  test('[RG6] is required in addition to the silence for an engine whose votes have no epoch', () => {
+describe('a fence on a live registry', () => {
+  test('[RG6] replaces the silence in other clusters only if it names every node that could lead', () => {
     const cluster = lostCluster({ recovery: 'operator' })
-    expect(cluster.operator({ act: 'confirm-fenced' })).toEqual({ ok: true })
     cluster.elsewhere(0)
+    expect(cluster.fence(A)).toEqual({ ok: true })
     expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE' })
-    cluster.elsewhere(POLICY.recoverAfterMs)
+    cluster.fence(A, B)
     expect(cluster.claim(C, LOST)).toEqual({ ok: true })
     expect(cluster.registry.fenced).toBeNull()
+  })
+
+  test('[RG6] where recovery needs an operator, counts only if it names every node that could lead', () => {
+    for (const nodes of [[], [B]]) {
+      const cluster = lostCluster({ recovery: 'operator' })
+      cluster.fence(...nodes)
+      expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining(A) })
+    }
+  })
+
+  test('[RG6] adds to a fence that is in force', () => {
+    const cluster = lostCluster({ recovery: 'operator' })
+    for (const node of [A, B]) cluster.fence(node)
+    expect(cluster.registry.fenced?.nodes).toEqual([A, B])
+  })
+
+  test.each([
+    ['ends when a named node reports with its log', true, false],
+    ['stays when a named node reports without its log', false, true],
+  ])('[RG6] %s', (_, complete, stays) => {
+    const cluster = lostCluster({ recovery: 'operator' })
+    cluster.fence(A, B)
+    cluster.now += 1
+    cluster.register(B)
+    cluster.report(B, { complete })
+    const context = { now: cluster.now as Instant, wallClock: cluster.now as UnixMs }
+    expect(permissionsInForce(cluster.registry, cluster.state.hearing, context).fenced !== null).toBe(stays)
+  })
+
+  test('[RG13] releases the master from waiting for the copies of a node that has promised', () => {
+    const { cluster, promise } = restored()
+    promise()
+    cluster.fence(A)
+    expect(viewOf(cluster.registry, {} as never).promised).toEqual([B, C])
   })
 
   test('[RG6, DG4] is in the view until the grant', () => {
     const cluster = lostCluster({ recovery: 'operator' })
     const fencedAt = () => viewOf(cluster.registry, {} as never).fencedAt
     expect(fencedAt()).toBeUndefined()
-    cluster.operator({ act: 'confirm-fenced' })
+    cluster.fence(A, B)
     expect(fencedAt()).toBe(cluster.registry.fenced!.at)
     expect(cluster.claim(C, LOST)).toEqual({ ok: true })
     expect(fencedAt()).toBeUndefined()
@@ -74,15 +110,15 @@ describe('confirm-fenced', () => {
 
   test('[RG6] applies only to the recorded token', () => {
     const cluster = lostCluster({ recovery: 'operator' })
-    cluster.operator({ act: 'confirm-fenced' })
+    cluster.fence(A, B)
     cluster.claim(A, { kind: 'own' })
     cluster.now += POLICY.recoverAfterMs
     cluster.elsewhere(POLICY.recoverAfterMs)
-    expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining('fenced') })
+    expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining('baton fence') })
   })
 
-  test('[RG6] is refused where recovery is automatic', () => {
-    expect(lostCluster().operator({ act: 'confirm-fenced' })).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
+  test('[RG6] is refused for a node that has never registered', () => {
+    expect(lostCluster().fence(A, D)).toMatchObject({ ok: false, code: 'UNKNOWN_NODE' })
   })
 })
 

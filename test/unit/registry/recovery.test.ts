@@ -159,7 +159,10 @@ describe('a recovering grant is prevented', () => {
 
   test('[RG6] for an engine whose votes have no epoch: recovery is then never automatic', () => {
     const cluster = lostCluster({ recovery: 'operator' })
-    expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining('fenced') })
+    expect(cluster.claim(C, LOST)).toMatchObject({
+      code: 'NOT_ELECTABLE',
+      why: expect.stringContaining('baton fence c1-a c1-b'),
+    })
   })
 })
 

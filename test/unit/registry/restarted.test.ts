@@ -114,22 +114,14 @@ describe('the claim of a restarted process', () => {
   test.each([
     ['signs for an engine', {}, { signs: true }],
     ['recovers by operator', { recovery: 'operator' }, {}],
-  ] as const)('[RG2 RG6] with recover waits for confirm-fenced in a cluster that %s', (_, policy, more) => {
+  ] as const)('[RG2 RG6] with recover waits for a fence in a cluster that %s', (_, policy, more) => {
     const cluster = withRestartedStandby(policy)
     const claim = () => cluster.claim(B, REFUSED, { ...RECOVER, ...more })
-    expect(claim()).toMatchObject({ ...WAITS, why: expect.stringContaining('fenced') })
-    expect(cluster.operator({ act: 'confirm-fenced' })).toEqual({ ok: true })
+    expect(claim()).toMatchObject({ ...WAITS, why: expect.stringContaining('fence') })
+    expect(cluster.fence(A)).toEqual({ ok: true })
     expect(claim()).toEqual({ ok: true })
     expect(cluster.registry).toMatchObject({ lastGrant: { recovering: true }, fenced: null })
   })
-})
-
-test('[RG2 RG6] a cluster that recovers automatically accepts confirm-fenced only while a node of its sync set has restarted', () => {
-  const cluster = foundedCluster()
-  cluster.report(C, RESTARTED)
-  expect(cluster.operator({ act: 'confirm-fenced' })).toMatchObject({ code: 'BAD_REQUEST' })
-  cluster.report(B, RESTARTED)
-  expect(cluster.operator({ act: 'confirm-fenced' })).toEqual({ ok: true })
 })
 
 describe('a standby that reports a restart', () => {

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
-import { A, B, C, D, foundedCluster, grantOf, type RegistryUnderTest, reshapeOf } from './fixture.ts'
+import { A, B, C, D, foundedCluster, type RegistryUnderTest, reshapeOf } from './fixture.ts'
 
 const NODES = [A, B, C, D] as const
 const node = fc.constantFrom(...NODES)
@@ -48,6 +48,7 @@ function live(changes: readonly Change[]): Lived {
   })
   memories.learn(A, cluster.registry.lastGrant, reshape)
   memories.learn(B, cluster.registry.lastGrant, reshape)
+  for (const one of [C, D]) memories.learn(one, cluster.registry.lastGrant, null)
   const backups: Registry[] = [cluster.registry]
   for (const each of changes) {
     const { master, version, lastGrant } = cluster.registry
@@ -71,65 +72,34 @@ function live(changes: readonly Change[]): Lived {
   return { cluster, memories, backups }
 }
 
-function bringBack({ cluster, backups }: Lived, backup: number): void {
-  cluster.restore(backups[backup % backups.length]!)
-  cluster.operator({ act: 'freeze' })
-  cluster.raise(1)
-  for (const one of NODES) cluster.register(one)
-}
-
 const histories = fc.record({
   changes: fc.array(change, { minLength: 5, maxLength: 40 }),
   backup: fc.nat(40),
-  order: fc.shuffledSubarray([...NODES], { minLength: 2 }),
+  order: fc.shuffledSubarray([...NODES], { minLength: 1 }),
 })
 
-test('[RG8] whatever was lost, a completed restore has the last master and its last sync set', () => {
-  let complete = 0
+test('[RG8, RG13] whatever was lost, a restore has the last master and its last sync set, or recovers if a node of that set is fenced', () => {
+  const seen = { clean: 0, recovering: 0 }
   fc.assert(
     fc.property(histories, ({ changes, backup, order }) => {
-      const lived = live(changes)
-      const { cluster, memories } = lived
+      const { cluster, memories, backups } = live(changes)
       const truth = cluster.registry
-      bringBack(lived, backup)
-      for (const one of order) {
-        const reshape = memories.reshapes.get(one) ?? null
-        cluster.shows(one, memories.grants.get(one) ?? null, reshape)
-      }
+      cluster.restore(backups[backup % backups.length]!)
+      cluster.offer()
+      const fenced = NODES.filter((one) => !order.includes(one))
+      if (fenced.length > 0) cluster.fence(...fenced)
+      for (const one of order) cluster.shows(one, memories.grants.get(one)!, memories.reshapes.get(one))
       const { registry } = cluster
-      if (registry.restore !== null) {
-        // A restore stays incomplete only while a node of the true sync set has not shown its state.
-        expect(order.filter((one) => truth.syncSet.includes(one)).length).toBeLessThan(truth.syncSet.length)
-        return
-      }
-      complete += 1
-      expect(registry).toMatchObject({ master: truth.master, generation: 1, recovery: null })
-      expect([...registry.syncSet].sort()).toEqual([...truth.syncSet].sort())
       expect(cluster.claim(registry.master, { kind: 'own' })).toEqual({ ok: true })
-      expect(cluster.registry.epoch).toBe(truth.epoch + 1)
-      expect(cluster.registry.lastGrant.recovering).toBe(false)
+      const { recovering, epoch } = cluster.registry.lastGrant
+      seen[recovering ? 'recovering' : 'clean'] += 1
+      if (fenced.length === 0) expect(recovering).toBe(false)
+      if (fenced.some((one) => truth.syncSet.includes(one))) expect(recovering).toBe(true)
+      if (recovering) return
+      expect([registry.master, epoch]).toEqual([truth.master, truth.epoch + 1])
+      expect([...registry.syncSet].sort()).toEqual([...truth.syncSet].sort())
     }),
-    { numRuns: times(1_500, 300), seed: seedOr(20261024) },
+    { numRuns: times(2_500, 500), seed: seedOr(20261024) },
   )
-  expect(complete).toBeGreaterThan(100)
-})
-
-test('[RG8] after an operator accepts an incomplete restore, no clean grant is made', () => {
-  let accepted = 0
-  fc.assert(
-    fc.property(histories, ({ changes, backup, order }) => {
-      const lived = live(changes)
-      const { cluster, memories } = lived
-      bringBack(lived, backup)
-      for (const one of order.slice(1)) cluster.shows(one, memories.grants.get(one) ?? null)
-      cluster.send({ kind: 'directoryKnows', grant: grantOf(memories.grants.get(A)!) })
-      if (cluster.registry.restore === null) return
-      accepted += 1
-      expect(cluster.operator({ act: 'accept-incomplete-restore' })).toEqual({ ok: true })
-      expect(cluster.claim(cluster.registry.master, { kind: 'own' })).toEqual({ ok: true })
-      expect(cluster.registry.lastGrant).toMatchObject({ generation: 1, recovering: true })
-    }),
-    { numRuns: times(1_000, 200), seed: seedOr(20261025) },
-  )
-  expect(accepted).toBeGreaterThan(50)
+  expect(Math.min(seen.clean, seen.recovering)).toBeGreaterThan(50)
 })

@@ -1,297 +1,142 @@
-import type { LogIndex, NodeId, Version } from '@baton/shared/base/ids'
+import type { Instant, LogIndex, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
 import { describe, expect, test } from 'vitest'
-import { NO_MEMORY } from '../../support/samples/no-memory.ts'
-import { A, B, C, foundedCluster, grantOf, RegistryUnderTest, token } from './fixture.ts'
+import { A, B, C, D, foundedCluster, grantOf, outcomeOf, REQUEST, RegistryUnderTest, token } from './fixture.ts'
 import { restored } from './restored.ts'
 
 const REFUSED = { kind: 'refused' } as const
 const OWN = { kind: 'own' } as const
+const ALL = [A, B, C]
+const STRANGER = 'c1-x' as NodeId
 
-describe('a raised generation', () => {
-  test('[RG8] makes the restored state void: every node must show its state again, and nothing is granted before', () => {
+const still = ({ state, now }: RegistryUnderTest) => whyStill(state as Parameters<typeof whyStill>[0], now as Instant)
+
+/** A frozen registry that has lost everything. These nodes have sessions. */
+function emptied(...nodes: NodeId[]): RegistryUnderTest {
+  const cluster = new RegistryUnderTest()
+  cluster.create()
+  for (const node of nodes) cluster.register(node, {}, { hasGrant: true })
+  return cluster
+}
+
+describe('an offer', () => {
+  test('[RG13] is made when every node has answered, also after an operator’s freeze', () => {
     const cluster = foundedCluster()
     cluster.operator({ act: 'freeze' })
-    const sessions = [A, B, C].map((node) => ({ kind: 'wantShown', session: cluster.session(node), offer: null }))
-    cluster.raise(1)
-    expect(cluster.last?.send).toEqual(expect.arrayContaining(sessions))
-    expect(cluster.last?.events).toMatchObject([{ event: 'generation-raised', who: 'ann' }])
-    cluster.close(A)
-    expect(cluster.claim(B, REFUSED)).toMatchObject({ ok: false, code: 'CLUSTER_FROZEN' })
+    for (const node of [A, B]) cluster.shows(node, cluster.registry.lastGrant)
+    cluster.report(A)
+    expect(still(cluster)).toMatch(/^ann: maintenance. It waits for c1-c.*baton fence c1-c$/)
+    cluster.shows(C, cluster.registry.lastGrant)
+    const asked = ALL.map((node) => ({ session: cluster.session(node), offer: { generation: 1 } }))
+    expect(cluster.report(A).send.filter(({ kind }) => kind === 'wantShown')).toMatchObject(asked)
   })
 
-  test('[RG8] can only increase', () => {
-    const cluster = foundedCluster()
-    expect(cluster.raise(3)).toEqual({ ok: true })
-    for (const generation of [0, 2, 3]) expect(cluster.raise(generation)).toMatchObject({ code: 'BAD_REQUEST' })
-    expect(cluster.raise(4)).toEqual({ ok: true })
+  test('[RG13] counts only what a node has stored with its promise', () => {
+    const { cluster, granted, promise } = restored()
+    promise([A, B])
+    cluster.shows(C, granted, null, { promised: null })
+    cluster.shows(C, granted, null, { isStored: false })
+    const why = 'restore in progress: waiting for c1-c'
+    expect(cluster.claim(C, REFUSED)).toMatchObject({ code: 'CLUSTER_FROZEN', why })
   })
 
-  test('[RG8] that was not high enough freezes the registry again, although the same node reports the same as before', () => {
-    const cluster = foundedCluster()
-    cluster.report(C, { token: token(1, 5) })
-    cluster.raise(2)
-    cluster.register(C)
-    cluster.report(C, { token: token(1, 5) })
-    expect(cluster.registry).toMatchObject({ frozen: expect.stringContaining(C), restore: null })
-  })
-
-  test('[RG8] a node that still knows more after the restore freezes the registry again, although it reports the same as before', () => {
-    const cluster = foundedCluster()
-    const { lastGrant } = cluster.registry
-    const knowsMore = { token: token(9, 1) }
-    cluster.report(C, knowsMore)
-    cluster.raise(1)
-    for (const node of [A, B, C]) cluster.register(node)
-    for (const node of [A, B]) cluster.shows(node, lastGrant)
-    expect(cluster.registry).toMatchObject({ frozen: null, restore: null })
-    cluster.report(C, knowsMore)
-    expect(cluster.registry.frozen).toContain(C)
-  })
-
-  test('[RG8] accepts no more bars and orders than a cluster can have', () => {
-    const nodes = Array.from({ length: LIMITS.nodesPerCluster }, (_, i) => `c1-n${i}` as NodeId)
-    const cluster = foundedCluster()
-    cluster.order('o-1', B)
-    expect(cluster.raise(1, nodes)).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
-    expect(cluster.raise(1, nodes.slice(1))).toEqual({ ok: true })
-  })
-
-  test('[RG8, RG9] restores the bars and orders that were given since the backup', () => {
+  test('[RG8] of a generation that was used before is followed by a higher one', () => {
     const { cluster, granted } = restored()
-    const order = { id: 'o-7', node: B, cause: 'threshold', why: 'wrong results' } as const
-    const stray = { id: 'o-8', node: A, cause: 'operator', why: 'moved since' } as const
-    expect(cluster.raise(2, [C], [order, stray])).toEqual({ ok: true })
-    expect(cluster.registry).toMatchObject({ bars: [C, B, A], orders: [order, stray] })
-    expect(cluster.operator({ act: 'clear', node: B })).toMatchObject({ code: 'NOT_ELECTABLE' })
-    for (const node of [B, C]) cluster.register(node)
-    cluster.shows(B, granted)
-    expect(cluster.registry).toMatchObject({ restore: null, master: B, orders: [order], bars: [C, B, A] })
-    cluster.order('o-7', C)
-    expect(cluster.registry.orders).toEqual([order])
+    const later = { ...granted, ...token(1, 4) }
+    cluster.shows(B, later)
+    expect(cluster.registry).toMatchObject({ frozen: expect.stringContaining(B), restore: null })
+    cluster.offer(later)
+    for (const node of ALL) cluster.shows(node, later)
+    expect(cluster.registry).toMatchObject({ restore: null, generation: 5, master: B, epoch: 1 })
   })
 
-  test('[RG8, RG9] keeps them when the restore is interrupted by a freeze and started again', () => {
-    const { cluster, granted } = restored()
-    const order = { id: 'o-7', node: B, cause: 'threshold', why: 'wrong results' } as const
-    cluster.raise(2, [], [order])
-    cluster.operator({ act: 'freeze' })
-    expect(cluster.registry).toMatchObject({ master: A, restore: null, orders: [order] })
-    cluster.raise(3)
-    for (const node of [B, C]) cluster.register(node)
-    cluster.shows(B, granted)
-    expect(cluster.registry).toMatchObject({ restore: null, master: B, orders: [order], bars: [B] })
+  test('[RG13] a long reason of a freeze keeps its beginning, and the advice', () => {
+    const cluster = foundedCluster()
+    cluster.restore({ ...cluster.registry, frozen: `ann: ${'why '.repeat(LIMITS.whyCharacters)}` })
+    expect(still(cluster)).toMatch(/^ann: why .*baton fence c1-a c1-b c1-c$/)
+    expect(still(cluster)).toHaveLength(LIMITS.whyCharacters)
   })
 })
 
 describe('the state shown by nodes', () => {
-  test('[RG8] restores master and sync set, once all nodes of that set have shown theirs, and the next grant is clean', () => {
-    const { cluster, granted, addedC } = restored()
-    cluster.shows(B, granted, addedC)
-    expect(cluster.claim(C, REFUSED)).toMatchObject({
-      code: 'CLUSTER_FROZEN',
-      why: 'restore in progress: waiting for the grants of c1-c',
-    })
-    cluster.shows(C, granted, addedC)
-    expect(cluster.last?.events).toMatchObject([
-      { event: 'shown', who: C },
-      { event: 'restored', who: B },
-    ])
-    const { registry } = cluster
-    expect(registry).toMatchObject({
-      generation: 1,
-      epoch: 2,
+  test('[RG8] restores master and sync set with one event, and the next grant is clean and above all others', () => {
+    const { cluster, promise } = restored()
+    promise([A, B])
+    expect(cluster.last?.events).toEqual([])
+    promise([C])
+    expect(cluster.last?.events).toMatchObject([{ event: 'restored' }])
+    expect(cluster.registry).toMatchObject({
+      ...token(2, 1),
       master: B,
       syncSet: [B, C],
       recovery: null,
-      restore: null,
+      promised: ALL,
     })
-    cluster.report(B, { token: token(2), role: 'master' })
+    expect(cluster.reshape([B], token(2))).toMatchObject({ ok: false, code: 'NOT_CURRENT_MASTER' })
     expect(cluster.claim(B, OWN)).toEqual({ ok: true })
     expect(cluster.registry.lastGrant).toMatchObject({ ...token(3, 1), node: B, syncSet: [B, C], recovering: false })
   })
 
-  test('[RG8] counts whichever node shows it: a newer reshape removes a node that the grant still names', () => {
-    const cluster = foundedCluster()
-    const { lastGrant } = cluster.registry
-    const backup = cluster.registry
-    const alone = { version: cluster.version, syncSet: [A] }
-    cluster.reshape([A])
-    cluster.restore(backup)
-    cluster.operator({ act: 'freeze' })
-    cluster.raise(1)
-    for (const node of [A, B]) cluster.register(node)
-    cluster.shows(B, lastGrant)
-    expect(cluster.registry.restore).not.toBeNull()
-    cluster.shows(A, lastGrant, alone)
-    expect(cluster.registry).toMatchObject({ restore: null, master: A, syncSet: [A] })
-    cluster.close(A)
-    cluster.now += 60_000
-    cluster.report(B)
-    expect(cluster.claim(B, REFUSED)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
-  })
-
   test('[RG8] the versions that the restored registry has counted itself do not override a reshape', () => {
     const cluster = foundedCluster()
-    const { lastGrant } = cluster.registry
-    const backup = cluster.registry
     const alone = { version: cluster.version, syncSet: [A] }
-    cluster.restore(backup)
     for (const peerAddress of ['x:1', 'x:2', 'x:3']) cluster.register(C, { peerAddress })
-    cluster.operator({ act: 'freeze' })
-    cluster.raise(1)
-    for (const node of [A, B]) cluster.register(node)
-    cluster.shows(A, lastGrant, alone)
+    cluster.offer()
+    for (const node of ALL) cluster.shows(node, cluster.registry.lastGrant, node === C ? alone : null)
     expect(cluster.registry).toMatchObject({ restore: null, syncSet: [A] })
   })
 
   test('[RG8] a reshape older than the recorded one changes nothing', () => {
     const cluster = foundedCluster()
-    const older = { version: cluster.version, syncSet: [A, B, C] }
+    const older = { version: cluster.version, syncSet: ALL }
     cluster.reshape(older.syncSet)
     cluster.reshape([A])
-    const { lastGrant } = cluster.registry
-    cluster.operator({ act: 'freeze' })
-    cluster.raise(1)
-    for (const node of [A, B]) cluster.register(node)
-    cluster.shows(B, lastGrant, older)
-    cluster.shows(A, lastGrant)
+    cluster.offer()
+    for (const node of ALL) cluster.shows(node, cluster.registry.lastGrant, older)
     expect(cluster.registry).toMatchObject({ restore: null, syncSet: [A] })
   })
 
   test('[RG8] a recorded epoch is not granted again, whatever the highest grant is', () => {
     const cluster = foundedCluster()
     for (let epoch = 2; epoch <= 4; epoch++) cluster.claim(A, OWN)
-    cluster.operator({ act: 'freeze' })
-    cluster.raise(2)
-    for (const node of [A, B]) cluster.register(node)
     const later = { ...cluster.registry.lastGrant, ...token(1, 1) }
-    cluster.shows(B, later)
-    cluster.shows(A, later)
-    expect(cluster.registry).toMatchObject({ restore: null, generation: 2, epoch: 4 })
+    cluster.offer(later)
+    for (const node of ALL) cluster.shows(node, later)
     cluster.claim(A, OWN)
     expect(cluster.registry.lastGrant).toMatchObject(token(5, 2))
   })
 
-  test('[RG8] is not complete with a node that shows nothing, because it has lost its memory and may have held more', () => {
-    const { cluster, granted } = restored()
-    cluster.shows(B, null)
-    cluster.shows(C, granted)
-    expect(cluster.registry.restore).not.toBeNull()
-    cluster.shows(B, granted)
-    expect(cluster.registry.restore).toBeNull()
-  })
-
-  /** The master B has no view. @param views of other nodes, the oldest first, each with the logs of its mark */
-  function logsOfMark(syncSet: NodeId[], ...views: (readonly [NodeId, NodeId[] | null])[]) {
-    const { cluster, granted } = restored()
-    for (const [at, [node, logs]] of views.entries()) {
-      const [version, lastClean] = [(granted.version + at) as Version, logs && { token: token(2), syncSet: logs }]
-      const view = { ...token(2, 1), version, syncSet, members: [], bars: [], orders: [], pause: null, lastClean }
-      const memory = { promised: null, nodes: [], recovered: null, view, isStored: true }
-      const grant = grantOf(granted)
-      cluster.send({ kind: 'shown', node, session: cluster.session(node), grant, reshape: null, memory })
-    }
-    cluster.shows(B, granted, { version: granted.version, syncSet })
-    expect(cluster.registry).toMatchObject({ restore: null, syncSet })
-    return cluster.registry.recovery?.lastClean.syncSet
-  }
-
-  test('[RG13] the mark of an earlier restore counts from any node, and its logs only from the sync set', () => {
-    expect(logsOfMark([B, C], [C, [C]])).toEqual([C])
-    expect(logsOfMark([B], [A, [A]])).toEqual([])
-    expect(logsOfMark([B, C], [C, [C]], [A, [C]])).toEqual([C])
-  })
-
-  test('[RG13] a newer view from outside the sync set can take logs from that mark, and cannot end it', () => {
-    expect(logsOfMark([B, C], [C, [C]], [A, []])).toEqual([])
-    expect(logsOfMark([B], [A, []], [C, null])).toEqual([])
-    expect(logsOfMark([B, C], [C, [C]], [A, null])).toEqual([C])
-    expect(logsOfMark([B, C], [A, []], [C, null])).toBeUndefined()
-  })
-
   test('[RG8] stays known when its node later shows less', () => {
-    const { cluster, granted, addedC } = restored()
-    cluster.shows(B, granted, addedC)
-    cluster.register(B)
-    cluster.shows(B, foundedCluster().registry.lastGrant)
-    cluster.shows(C, foundedCluster().registry.lastGrant)
+    const { cluster, promise, first } = restored()
+    promise([B])
+    for (const node of [B, A, C]) cluster.shows(node, first)
     expect(cluster.registry).toMatchObject({ restore: null, master: B, syncSet: [B, C] })
   })
 
-  test('[RG8] also comes from the directory: a later master that no other node shows must be waited for', () => {
-    const { cluster, granted, addedC } = restored()
-    const later = { ...granted, ...token(4), node: A, syncSet: [A], recovering: true }
-    cluster.send({ kind: 'directoryKnows', grant: grantOf(later) })
-    cluster.shows(B, granted, addedC)
-    cluster.shows(C, granted, addedC)
-    expect(cluster.registry.restore).not.toBeNull()
-    cluster.shows(A, later)
+  test('[RG8] also comes from the directory', () => {
+    const { cluster, granted, promise } = restored()
+    cluster.send({ kind: 'directoryKnows', grant: grantOf({ ...granted, ...token(4), node: A, syncSet: [A] }) })
+    promise()
     expect(cluster.registry).toMatchObject({ restore: null, epoch: 4, master: A, syncSet: [A] })
-    expect(cluster.registry.recovery).toEqual({ lastClean: { token: token(4), syncSet: [] } })
   })
 
-  test('[RG8] two grants with the same token prove a fork, so no sync set is accepted', () => {
+  test('[RG8] two grants with the same token prove a fork: only an operator goes on, and no log is believed', () => {
     const { cluster, granted } = restored()
-    const [first, second] = [
-      { ...granted, syncSet: [B, A] },
-      { ...granted, node: C, syncSet: [C, A] },
-    ]
-    cluster.shows(B, first)
-    cluster.shows(C, second)
-    cluster.shows(A, first)
-    expect(cluster.claim(B, OWN)).toMatchObject({ code: 'CLUSTER_FROZEN', why: expect.stringContaining('one token') })
-    const late = restored()
-    late.cluster.shows(B, granted)
-    expect(late.cluster.registry).toMatchObject({ restore: null, master: B })
-    late.cluster.shows(C, second)
-    expect(late.cluster.registry.frozen).toContain('a grant of the recorded token to c1-c')
-  })
-
-  test('[RG8] a reshape without its grant only shows that something is missing', () => {
-    const { cluster, granted } = restored()
-    const { lastGrant } = foundedCluster().registry
-    cluster.shows(B, lastGrant)
-    const reshape = { network: 'testnet', cluster: 'c1', ...token(2), version: granted.version, node: B, syncSet: [B] }
-    cluster.send({
-      kind: 'shown',
-      node: A,
-      session: cluster.session(A),
-      grant: grantOf(lastGrant),
-      reshape: reshape as never,
-      memory: NO_MEMORY,
-    })
-    expect(cluster.claim(A, OWN)).toMatchObject({ code: 'CLUSTER_FROZEN', why: expect.stringContaining('reshape') })
-    cluster.shows(B, granted)
-    expect(cluster.registry).toMatchObject({ restore: null, master: B })
-  })
-
-  test('[RG8] from the new generation itself shows that the generation was used before, and must be raised again', () => {
-    const { cluster, granted } = restored()
-    cluster.shows(B, { ...granted, ...token(1, 1) })
-    expect(cluster.registry).toMatchObject({ frozen: expect.stringContaining(B), restore: null })
-    cluster.raise(2)
-    for (const node of [B, C]) cluster.register(node)
-    cluster.shows(B, { ...granted, ...token(1, 1) })
-    expect(cluster.registry).toMatchObject({ restore: null, generation: 2, master: B, epoch: 1 })
-  })
-
-  test('[RG8] keeps the mark of a recovery that was recorded before the backup', () => {
-    const { cluster, granted } = restored()
-    const lost = { ...granted, recovering: true }
-    cluster.shows(B, lost)
-    cluster.shows(C, lost)
-    expect(cluster.registry.recovery).toEqual({ lastClean: { token: token(2), syncSet: [] } })
-    cluster.claim(B, OWN)
-    expect(cluster.registry.lastGrant.recovering).toBe(true)
+    const show = () => ALL.map((node) => cluster.shows(node, node === C ? { ...granted, node, syncSet: [C] } : granted))
+    show()
+    show()
+    expect(still(cluster)).toMatch(/both c1-b and c1-c have a grant.*baton recovery continue c1$/)
+    cluster.fence()
+    show()
+    expect(cluster.registry).toMatchObject({ restore: null, recovery: { lastClean: { syncSet: [] } } })
   })
 })
 
 describe('after a restore', () => {
   test('[RG8, RG3] the master counts as heard under its existing token, so that no node replaces it because of silence', () => {
-    const { cluster, granted, addedC } = restored()
-    cluster.shows(B, granted, addedC)
-    cluster.shows(C, granted, addedC)
+    const { cluster, promise } = restored()
+    promise()
     cluster.now += 60_000
     cluster.report(C, { token: token(2), role: 'follower' })
     cluster.report(B, { token: token(2), role: 'master' })
@@ -299,48 +144,84 @@ describe('after a restore', () => {
   })
 
   test('[RG8, EL6] logs are compared with what was acknowledged under that token', () => {
-    const { cluster, granted, addedC } = restored()
-    cluster.shows(B, granted, addedC)
-    cluster.shows(C, granted, addedC)
+    const { cluster, promise } = restored()
+    promise()
     cluster.report(C, { token: token(2), durableIndex: 20 as LogIndex })
     cluster.close(B)
     expect(cluster.claim(C, REFUSED, { durableIndex: 19 as LogIndex })).toMatchObject({ code: 'NOT_ELECTABLE' })
     expect(cluster.claim(C, REFUSED, { durableIndex: 20 as LogIndex })).toEqual({ ok: true })
   })
 
-  test('[RG8] the old master can neither change the sync set nor get a confirmation before it has claimed', () => {
-    const { cluster, granted } = restored()
-    cluster.shows(B, granted)
-    cluster.shows(C, granted)
-    expect(cluster.reshape([B], token(2))).toMatchObject({ ok: false, code: 'NOT_CURRENT_MASTER' })
+  test('[RG8] a node that still knows more freezes the registry again, although it reports the same as before', () => {
+    const cluster = foundedCluster()
+    cluster.report(C, { token: token(9, 1) })
+    cluster.offer()
+    for (const node of ALL) cluster.shows(node, cluster.registry.lastGrant)
+    expect(cluster.registry).toMatchObject({ frozen: null, restore: null })
+    cluster.report(C, { token: token(9, 1) })
+    expect(cluster.registry.frozen).toContain(C)
   })
 
-  test('[RG8] no token is granted twice, and none below an earlier one', () => {
-    const { cluster, granted } = restored()
-    cluster.shows(B, granted)
+  test.each([
+    ['a higher token', token(3)],
+    ['the recorded token', token(2)],
+  ])('[RG8] a fenced node that returns with a grant of %s freezes the registry again', (what, at) => {
+    const { cluster, granted, promise } = restored()
+    cluster.fence(A)
+    promise([B, C])
+    expect(cluster.registry).toMatchObject({ frozen: null, restore: null })
+    cluster.shows(A, { ...granted, ...at, node: A, syncSet: [A] }, null, { promised: null })
+    expect(cluster.registry.frozen).toContain(what)
+  })
+})
+
+describe('a fence on a frozen registry', () => {
+  test('[RG13] is refused while another node is away, and its offer then needs no promise of the named nodes', () => {
+    const cluster = foundedCluster()
+    cluster.operator({ act: 'freeze' })
+    for (const node of [B, C]) cluster.close(node)
+    expect(cluster.fence(C)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringMatching(/fence c1-c c1-b$/) })
+    expect(cluster.registry.generation).toBe(0)
+    expect(cluster.fence(B, C)).toEqual({ ok: true })
+    expect(cluster.shows(A, cluster.registry.lastGrant).events).toMatchObject([{ event: 'restore-accepted' }])
+    expect(cluster.registry).toMatchObject({ generation: 1, frozen: null, restore: null, promised: [A] })
+  })
+
+  test('[RG13] is refused while no node has a session', () => {
+    const cluster = foundedCluster()
+    cluster.operator({ act: 'freeze' })
+    cluster.restart()
+    expect(cluster.fence(...ALL)).toMatchObject({ code: 'BAD_REQUEST' })
+  })
+
+  test('[RG8] leaves a node that never registered here out of the sync set, and keeps it in the mark', () => {
+    const cluster = foundedCluster()
+    cluster.operator({ act: 'freeze' })
+    cluster.fence(B, C)
+    cluster.shows(A, { ...cluster.registry.lastGrant, ...token(7), syncSet: [A, STRANGER] })
+    const lastClean = { token: token(7), short: expect.arrayContaining([STRANGER]) }
+    expect(cluster.registry).toMatchObject({ master: A, syncSet: [A], recovery: { lastClean } })
+  })
+
+  test('[RG8] records a master that it knows if a higher grant names one that it does not, and believes no log', () => {
+    const { granted, first } = restored()
+    const cluster = emptied(A, C)
+    cluster.fence(B)
     cluster.shows(C, granted)
-    cluster.claim(B, OWN)
-    const tokens = cluster.granted.map(({ generation, epoch }) => `${generation}.${epoch}`)
-    expect(tokens).toEqual(['0.1', '0.2', '1.3'])
+    cluster.shows(A, first)
+    expect(cluster.registry).toMatchObject({ master: A, generation: 1, recovery: { lastClean: { syncSet: [] } } })
+    cluster.shows(C, granted)
+    expect(cluster.claim(A, OWN)).toEqual({ ok: true })
   })
 })
 
 describe('a registry that was lost completely', () => {
-  function lost() {
-    const { lastGrant } = foundedCluster().registry
-    const cluster = new RegistryUnderTest()
-    cluster.create()
-    cluster.operator({ act: 'freeze' })
-    cluster.raise(1)
-    for (const node of [A, B]) cluster.register(node)
-    return { cluster, granted: { ...lastGrant, ...token(5), syncSet: [A, B] } }
-  }
+  const granted = () => ({ ...foundedCluster().registry.lastGrant, ...token(5), syncSet: [A, B] })
 
   test('[RG8] is founded from what its nodes show, without a grant', () => {
-    const { cluster, granted } = lost()
-    cluster.shows(A, granted)
-    expect(cluster.state.registry.status).toBe('unfounded')
-    cluster.shows(B, granted)
+    const cluster = emptied(A, B)
+    cluster.offer(granted())
+    for (const node of [A, B]) cluster.shows(node, granted())
     expect(cluster.registry).toMatchObject({ generation: 1, epoch: 5, master: A, syncSet: [A, B], recovery: null })
     expect(cluster.granted).toEqual([])
     cluster.close(A)
@@ -350,17 +231,18 @@ describe('a registry that was lost completely', () => {
     expect(cluster.registry.lastGrant).toMatchObject({ ...token(6, 1), recovering: false })
   })
 
-  test('[RG8, RG2] is founded again, as recovering, when no node has anything to show and an operator accepts that', () => {
-    const { cluster } = lost()
-    cluster.operator({ act: 'accept-incomplete-restore' })
-    cluster.register(A)
-    expect(cluster.registry).toMatchObject({ generation: 1, epoch: 1, master: A, syncSet: [A] })
-    expect(cluster.registry.lastGrant.recovering).toBe(true)
-    expect(cluster.registry.recovery).not.toBeNull()
+  test('[RG13] waits for the nodes that only a node knows', () => {
+    const cluster = emptied(A, B)
+    for (const node of [A, B]) cluster.shows(node, granted(), null, { nodes: [D] })
+    cluster.report(A)
+    expect(still(cluster)).toContain('It waits for c1-d')
   })
 
-  test('[RG8] accepts only operations that restore it', () => {
-    const { cluster } = lost()
+  test('[RG8, EL6] accepts only operations that restore it, and does not call a claimant unelectable', () => {
+    const cluster = emptied(A, B)
     expect(cluster.operator({ act: 'clear', node: A })).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
+    const claim = foundedCluster().claimOf(B, REFUSED)
+    const step = cluster.send({ kind: 'claim', from: REQUEST, claim, resignation: null })
+    expect(outcomeOf(step)).toMatchObject({ code: 'CLUSTER_FROZEN' })
   })
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { A, B, C, foundedCluster, POLICY } from './fixture.ts'
+import { A, B, C, foundedCluster, POLICY, token } from './fixture.ts'
 
 const SETTLE = POLICY.settleTimeMs
 const HOUR = 3_600_000
@@ -118,9 +118,7 @@ function restoredAfter(times: 1 | 2) {
   const told = { version: cluster.version, syncSet: [A, B, C] }
   cluster.reshape(told.syncSet)
   cluster.restore(backup)
-  cluster.operator({ act: 'freeze' })
-  cluster.raise(1)
-  for (const node of [A, B, C]) cluster.register(node)
+  cluster.offer()
   for (const node of told.syncSet) cluster.shows(node, lastGrant, told)
   expect(cluster.registry).toMatchObject({ restore: null, master })
   return cluster
@@ -129,7 +127,7 @@ function restoredAfter(times: 1 | 2) {
 test('[EL8, RG8] a restored registry learns of the switch from what its nodes show, and waits before switching back', () => {
   const cluster = restoredAfter(1)
   cluster.now += SETTLE - 1
-  cluster.report(B)
+  cluster.report(B, { token: token(2) })
   expect(cluster.handOver(A)).toMatchObject({ ok: false, code: 'SETTLING', retryAfterMs: 1 })
   expect(restoredAfter(1).handOver(C)).toEqual({ ok: true })
   cluster.now += 1
@@ -139,7 +137,7 @@ test('[EL8, RG8] a restored registry learns of the switch from what its nodes sh
 test('[EL8, RG8] when it cannot know the previous master, every node has to wait', () => {
   const cluster = restoredAfter(2)
   cluster.now += SETTLE - 1
-  cluster.report(C)
+  cluster.report(C, { token: token(3) })
   for (const node of [A, B]) expect(cluster.handOver(node)).toMatchObject({ code: 'SETTLING', retryAfterMs: 1 })
   cluster.now += 1
   expect(cluster.handOver(A)).toEqual({ ok: true })

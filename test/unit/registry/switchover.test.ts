@@ -1,6 +1,7 @@
-import type { Generation, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { recordOf } from '@baton/shared/core/mastership/registry/view'
 import { describe, expect, test } from 'vitest'
 import {
   A,
@@ -212,10 +213,14 @@ describe('a planned switchover', () => {
     expect(cluster.registry).toMatchObject({ master: C, switchover: null })
   })
 
-  test('[RG8] does not survive a new generation', () => {
+  test('[RG8] is dropped with an event at the first grant after a restore', () => {
     const cluster = foundedCluster()
     cluster.operator(switchover(B, cluster.now + 1_000))
-    cluster.operator({ act: 'raise-generation', generation: 1 as Generation, bars: [], orders: [] })
+    const record = recordOf(cluster.registry)
+    cluster.offer()
+    for (const node of [A, B, C]) cluster.shows(node, cluster.registry.lastGrant, null, { record })
+    cluster.claim(A, { kind: 'own' })
+    expect(kinds(cluster)).toEqual(['granted', 'switchover-dropped'])
     expect(cluster.registry.switchover).toBeNull()
   })
 })

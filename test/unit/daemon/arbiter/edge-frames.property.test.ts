@@ -27,7 +27,7 @@ const HOUR_MS = 3_600_000
 type Ask = Extract<FromAuthority, { readonly t: 'ask' }>
 type Silence = Extract<FromAuthority, { readonly t: 'foreignSilence' }>
 /** A register of arbiter nodes is never restored, so the control plane cannot request it. */
-type Operation = Exclude<OperatorAction['act'], 'freeze' | 'raise-generation' | 'accept-incomplete-restore'>
+type Operation = Exclude<OperatorAction['act'], 'freeze'>
 
 const AGAINST_C: { readonly node: NodeId } = { node: C1C }
 /** One valid action of each kind. `id` is a new one. */
@@ -39,7 +39,7 @@ const ACTIONS: { readonly [Name in Operation]: (id: string) => Extract<OperatorA
   'cancel-switchover': () => ({ act: 'cancel-switchover' }),
   pause: () => ({ act: 'pause', until: (Date.now() + HOUR_MS) as UnixMs }),
   resume: () => ({ act: 'resume' }),
-  'confirm-fenced': () => ({ act: 'confirm-fenced' }),
+  fence: () => ({ act: 'fence', nodes: [AGAINST_C.node] }),
   'allow-data-loss': () => ({ act: 'allow-data-loss', ...AGAINST_C }),
   'end-recovery': () => ({ act: 'end-recovery' }),
 }
@@ -103,10 +103,8 @@ test.each<'directory' | Operation>(['directory', ...OPERATIONS])(
   '[MJ1, ID4] a valid request for %s is accepted; a corrupted one is answered once, with a code, and ends no process',
   async (kind) => {
     const sound = askOf(kind)
-    // The control plane repeats a request when it has not received the answer. The votes of this cluster carry its
-    // epoch, so there is nothing to confirm.
-    const fits = kind === 'confirm-fenced' ? expect.objectContaining({ code: 'BAD_REQUEST' }) : { ok: true }
-    for (const again of [sound, sound]) expect(await answerTo(again)).toEqual(fits)
+    // The control plane repeats a request when it has not received the answer.
+    for (const again of [sound, sound]) expect(await answerTo(again)).toEqual({ ok: true })
     // Each with a new id, because a repeated request is not judged again.
     for (const at of everyExchange(sound).keys()) await expectJudged(JSON.stringify(everyExchange(askOf(kind))[at]))
     const property = fc.asyncProperty(fc.option(jsonWay), mutations, async (way, changes) => {

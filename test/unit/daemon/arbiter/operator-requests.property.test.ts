@@ -45,21 +45,14 @@ const BODIES: { readonly [Name in Operation]: (id: string) => object } = {
   'cancel-switchover': () => ({}),
   pause: () => ({ forMs: 3_600_000 }),
   resume: () => ({}),
-  'confirm-fenced': () => ({}),
+  fence: () => ({ nodes: [C1C] }),
   'allow-data-loss': () => AGAINST_C,
   'end-recovery': () => ({}),
   freeze: () => ({}),
-  'raise-generation': () => ({ generation: 1, bars: [C1C], orders: [] }),
-  'accept-incomplete-restore': () => ({}),
 }
 const OPERATION_NAMES = Object.keys(OPERATIONS) as Operation[]
-/** A register of arbiter nodes is never restored, and the votes of this cluster carry its epoch. */
-const NEVER: ReadonlySet<Operation> = new Set([
-  'freeze',
-  'raise-generation',
-  'accept-incomplete-restore',
-  'confirm-fenced',
-])
+/** A register of arbiter nodes is never frozen. */
+const NEVER: ReadonlySet<Operation> = new Set(['freeze'])
 
 let arbiterNodes: RealArbiterNodes
 let api: ApiServer
