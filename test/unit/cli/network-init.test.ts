@@ -1,6 +1,10 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import type { Jws } from '@baton/shared/base/ids'
+import { peekCertificate } from '@baton/shared/trust/certificate-chain'
+import { CERTIFICATE_FILE } from '../../../node-runtime/src/operator/network/node-folder.ts'
+import { FIRST_START_FILE, takeFirstStart } from '../../../node-runtime/src/setup/first-start.ts'
 import { importPrivateJwk, importPrivatePem } from '@baton/shared/base/crypto/keys'
 import { verifyStatement } from '@baton/shared/trust/statements'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -41,6 +45,19 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
       expect(config.value.dataFolder).toBe(node.dataFolder)
       expect(config.value.peers).toHaveLength(11)
     }
+  })
+
+  it('[RG2] gives each founder a private data folder with a first start, which counts once and for an hour', async () => {
+    const { nodes, genesis } = await make('two-company')
+    const founders = nodes.filter(({ dataFolder }) => existsSync(join(dataFolder, FIRST_START_FILE)))
+    expect(founders.map(({ node }) => node)).toEqual(genesis.clusters.map(({ founder }) => founder))
+    expect(statSync(founders[0]!.dataFolder).mode & 0o777).toBe(0o700)
+    const take = ({ dataFolder, configFile }: (typeof nodes)[number], ageMs: number) => {
+      const certificate = readFileSync(join(dirname(configFile), CERTIFICATE_FILE), 'utf8').trim() as Jws
+      return takeFirstStart(dataFolder, certificate, value(peekCertificate(certificate)).issuedAt + ageMs)
+    }
+    expect([take(founders[0]!, 3_599_999), take(founders[0]!, 0)]).toEqual([true, false])
+    expect([take(founders[1]!, 3_600_000), take(founders[1]!, 0)]).toEqual([false, false])
   })
 
   it('[LE19] begins with version 4 of the ledger rules, or for a test with an earlier one', async () => {
@@ -212,6 +229,7 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
     expect(readdirSync(join(folder, 'net/nodes/c1-n1')).sort()).toEqual([
       'baton.service',
       'baton.toml',
+      'data',
       'genesis.json',
       'node.certificate.jws',
       'node.certificate.x509.pem',

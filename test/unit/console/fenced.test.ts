@@ -15,13 +15,13 @@ test('[DG4, RG6] no view asks again for a confirmation that counts, and each doe
     return [...new Set(texts.map((text) => text.includes('baton fence c1-')))]
   }
   world.run(5_000)
-  // The third node is barred, so no grant follows.
-  const { syncSet, members } = authority!.view()!
-  const { node: third } = members.find(({ node }) => !syncSet.includes(node))!
-  authority!.operate({ act: 'evict', id: 'e-1', node: third })
+  const { syncSet } = authority!.view()!
   for (const { node } of world.nodesOf('c2')) world.kill(node)
   for (const node of syncSet) world.kill(node)
   expect(await askingAfter(10_000)).toEqual([true])
+  // The claims of the third node do not arrive, so no grant follows.
+  const input = authority!.input.bind(authority)
+  authority!.input = (one) => (one.kind === 'claim' ? undefined : input(one))
   authority!.operate({ act: 'fence', nodes: syncSet })
   expect(await askingAfter(5 * policy.recoverAfterMs)).toEqual([false])
   authority!.restart()

@@ -61,6 +61,11 @@ describe('a grant of a majority', () => {
     expect(await signedBy([...THREE].reverse())).toBe(text)
   })
 
+  test('[MJ1, RG13] a vote for a recovering grant leaves out the mark, so that nodes of 0.6.0 sign the same bytes', async () => {
+    const { lastClean } = PAYLOADS.record
+    expect(await voteOf(C1C, { recovering: true, lastClean: lastClean! })).toBe(await voteOf(C1C, { recovering: true }))
+  })
+
   test('[MJ1] any majority is valid, and so are all five; each of these texts is different', async () => {
     const texts = await Promise.all([THREE, [C1B, C1C, C1D], [C1A, C1B, C1C, C1D, C1E]].map((who) => signedBy(who)))
     for (const text of texts) expect(await verifyGrant(OF_FIVE, text)).toMatchObject({ ok: true })

@@ -59,6 +59,15 @@ test('[RT6] `keeping` carries the id of an archive', () => {
   expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
 })
 
+test('[RC3] `acts` carries that its sender is unsure', () => {
+  const message = { ...PEER_SAMPLES.acts, isUnsure: true } as const
+  expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
+})
+
+test('[PV2] a node of 0.6.0 gets `acts` without `isUnsure`', () => {
+  expect(encodePeerAs(10, { ...PEER_SAMPLES.acts, isUnsure: true })).toEqual(encodePeerAs(10, PEER_SAMPLES.acts))
+})
+
 test('[PV2] no frame is read in a version that this program does not speak', () => {
   for (const version of [PEER_PROTOCOL.min - 1, PEER_PROTOCOL.max + 1])
     expect(() => decodePeer(encodePeer(PEER_SAMPLES.wantActs), version)).toThrow('was never agreed')
