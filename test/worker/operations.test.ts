@@ -3,7 +3,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { CLUSTERS } from './network.ts'
 import { act, eventsOf, view } from './operator-client.ts'
-import { threeNodes } from './test-node.ts'
+import { TestNode, threeNodes } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
 const fresh = () => clusters.next().value!

@@ -1,3 +1,4 @@
+import type { NodeId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { operate } from '../../support/world/recovering.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
@@ -15,17 +16,17 @@ test('[RG6] a permission of data loss that was not needed deposes no healthy mas
 
 test('[RG6] a fence does not count for a later loss, and a new one does', () => {
   const world = settledWorld({ codec: false, policy: { recoverAfterMs: 3_000, recovery: 'operator' } })
-  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') })
+  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') as NodeId[] })
   world.run(5_000)
   for (const node of syncSetOf(world, 'c1')) world.kill(node)
   expect(world.run(10_000, () => world.masterOf('c1') !== null)).toBe(false)
-  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') })
+  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') as NodeId[] })
   expect(world.run(10_000, () => world.masterOf('c1') !== null)).toBe(true)
 })
 
 test('[RG6] a fence that has ended does not count again after a restart of the arbiter', () => {
   const world = settledWorld({ codec: false, policy: { recoverAfterMs: 3_000, recovery: 'operator' } })
-  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') })
+  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') as NodeId[] })
   world.run(5_000)
   for (const node of syncSetOf(world, 'c1')) world.kill(node)
   world.cutEdge()
