@@ -1,7 +1,6 @@
 /** RG8, RG13 from outside: a registry that was restored to an old state, its directory, and what its nodes show. */
 
-import { abortAllDurableObjects, evictDurableObject, reset, runInDurableObject } from 'cloudflare:test'
-import { env } from 'cloudflare:workers'
+import { evictDurableObject, reset } from 'cloudflare:test'
 import type { ClusterId, Credential, Epoch, Generation, Jws } from '@baton/shared/base/ids'
 import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { RegistryView } from '@baton/shared/formats/registry-view'
@@ -12,6 +11,7 @@ import { eventually } from './eventually.ts'
 import { makeToken, nodeSubject, revocationOf, tokenNode } from './identity-fixture.ts'
 import { CLUSTERS, keyOf, NETWORK } from './network.ts'
 import { act, view } from './operator-client.ts'
+import { authorityOf, copyOf, emptied, forgetInDirectory, putBack, restoreBy, showing } from './restoring.ts'
 import { stopClock } from './stopped-clock.ts'
 import { get, ORIGIN, TestNode, threeNodes } from './test-node.ts'
 
@@ -22,45 +22,6 @@ beforeEach(async () => {
   clusters = CLUSTERS[Symbol.iterator]()
 })
 const REFUSED = { kind: 'refused' } as const
-
-const authorityOf = (cluster: ClusterId) => env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${cluster}`)
-const directory = () => env.NETWORK_DIRECTORY.getByName(NETWORK)
-
-type Rows = Record<string, Record<string, SqlStorageValue>[]>
-const TABLES = ['cluster', 'members', 'grants', 'reshapes', 'acknowledged', 'confirmed', 'meta', 'events', 'token_uses']
-
-/** Everything that the object has on disk. */
-function copyOf(cluster: ClusterId): Promise<Rows> {
-  return runInDurableObject(authorityOf(cluster), (_object, { storage: { sql } }) =>
-    Object.fromEntries(TABLES.map((table) => [table, sql.exec(`SELECT * FROM ${table}`).toArray()])),
-  )
-}
-
-/** Acts like a restore to an earlier point in time: the old rows replace everything written since, and the process is new. */
-async function putBack(cluster: ClusterId, copy: Rows): Promise<void> {
-  await runInDurableObject(authorityOf(cluster), (_object, { storage: { sql } }) => {
-    const triggers = sql.exec("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'").toArray()
-    for (const { name } of triggers) sql.exec(`DROP TRIGGER ${name}`)
-    for (const table of TABLES) {
-      sql.exec(`DELETE FROM ${table}`)
-      for (const row of copy[table] ?? []) {
-        const columns = Object.keys(row)
-        const values = columns.map((column) => row[column]!)
-        sql.exec(`INSERT INTO ${table} (${columns}) VALUES (${columns.map(() => '?')})`, ...values)
-      }
-    }
-    for (const { sql: text } of triggers) sql.exec(String(text))
-  })
-  await abortAllDurableObjects()
-}
-
-/** Removes this cluster from the directory. */
-async function forgetInDirectory(cluster: ClusterId): Promise<void> {
-  await runInDurableObject(directory(), (_object, state) => {
-    state.storage.sql.exec('DELETE FROM masters WHERE cluster = ?', cluster)
-  })
-  await evictDurableObject(directory())
-}
 
 async function lastEvents(cluster: ClusterId): Promise<{ event: string; why: string; who: string; code: string }[]> {
   const page = await (await view(cluster, '/events')).json<{ events: ChainedEvent[] }>()
@@ -113,14 +74,6 @@ test('[RG8] a restored registry is frozen by what a node shows when the director
   await b.seeState(({ frozen }) => frozen === `${b.node}: it has a grant with a higher token than the recorded one`)
   expect(await b.claim(REFUSED)).toMatchObject({ ok: false, code: 'CLUSTER_FROZEN' })
 })
-
-/** The nodes answer a frozen registry with this view, and then promise its offer. */
-async function restoreBy(view: RegistryView, ...nodes: TestNode[]): Promise<RegistryView> {
-  const { show, promise } = showing(view)
-  for (const node of nodes) await show(node, null)
-  for (const node of nodes) await promise(node)
-  return nodes[0]!.seeState(({ generation, frozen }) => generation > view.generation && frozen === null)
-}
 
 test('[RG8, RG13] a registry that an operator has frozen restores itself from what its nodes show', async () => {
   const cluster = fresh()
@@ -227,31 +180,6 @@ test('[NW2] a directory that has lost a master is told of it at the next poll', 
   a.send({ t: 'getMasters' })
   await toldDirectory(cluster, 1)
 })
-
-/** Empties the registry. Each node has stored this view. */
-async function emptied(view: RegistryView) {
-  stopClock()
-  await putBack(view.cluster, {})
-  await forgetInDirectory(view.cluster)
-  return showing(view)
-}
-
-function showing(view: RegistryView) {
-  const nodes = view.members.map(({ node }) => node)
-  const show = (node: TestNode, promised: Jws | null) => {
-    node.state = view
-    node.show({ memory: { promised, nodes, recovered: null, view, isStored: true } })
-    return node.report()
-  }
-  const enter = async (node: TestNode, notices: readonly Jws[] = []) => {
-    expect(await node.connect({ hasGrant: true })).toMatchObject({ state: null })
-    if (notices.length > 0) node.send({ t: 'notices', notices })
-    return show(node, null)
-  }
-  const promise = async (node: TestNode) =>
-    show(node, (await node.take('wantShown', ({ offer }) => offer !== null)).offer)
-  return { show, enter, promise }
-}
 
 test('[RG13] an empty registry offers when every node has answered, takes no forged promise, and keeps an eviction', async () => {
   const cluster = fresh()
@@ -375,4 +303,23 @@ test('[RG13, ID3, ID8] an empty registry admits a named node whose join token ha
   for (const node of [a, b, joined]) await promise(node)
   const { members } = await a.seeState(({ generation, frozen }) => generation === 1 && frozen === null)
   expect(members.filter((one) => one.revoked)).toMatchObject([{ node: revoked.node }])
+})
+
+test('[RG14] a control plane that refuses a failover and cannot restore fails its health check for a moment, but stays live', async () => {
+  const [a, b, c] = await threeNodes(fresh())
+  const { enter } = await emptied(b.known)
+  const start = Date.now()
+  const statusOf = async (path: string) => (await get(`${ORIGIN}${path}`)).status
+  const statusAt = (ms: number, { claims = false } = {}) => {
+    vi.mocked(Date.now).mockReturnValue(start + ms)
+    return Promise.resolve(claims && b.claim(REFUSED)).then(() => statusOf('/healthz'))
+  }
+  await enter(b)
+  expect(await statusAt(0)).toBe(200)
+  expect(await statusAt(0, { claims: true })).toBe(503)
+  expect(await statusOf('/healthz?live')).toBe(200)
+  expect(await statusAt(8_000, { claims: true })).toBe(200)
+  expect(await statusAt(30_000, { claims: true })).toBe(503)
+  for (const node of [a, b, c]) await enter(node)
+  expect(await statusOf('/healthz')).toBe(200)
 })

@@ -100,6 +100,7 @@ export const PAYLOADS: StatementPayloads = {
     seen: ['order-1'],
     nodes: [{ node: C1A, key: NODE.publicKey }],
   },
+  eventHead: { ...inCluster, hash: HASH_A },
   syncSet: { ...underToken, version: 9 as Version, syncSet: [C1A], reshape: OPAQUE_JWS },
   claim: {
     ...underToken,

@@ -11,6 +11,7 @@ export const SIGNERS = {
   syncSet: AUTHORITY,
   offer: AUTHORITY,
   record: AUTHORITY,
+  eventHead: AUTHORITY,
   claim: NODE,
   resignation: NODE,
   session: NODE,

@@ -6,6 +6,7 @@ import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import { clusterRecovers, smallWorld } from '../../support/world/lost-disks.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
 import { killCluster, operate, RECOVER_AFTER, recoveryEnds, startCluster } from '../../support/world/recovering.ts'
 import { submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
@@ -43,7 +44,10 @@ test.each(['is heard', 'is fenced'])(
       world.kill(far)
       operate(world, 'c1', { act: 'fence', nodes: [far] })
     }
-    expect(world.run(5_000, () => isLeading(master.state)), describeWorld(world)).toBe(true)
+    expect(
+      world.run(5_000, () => isLeading(master.state)),
+      describeWorld(world),
+    ).toBe(true)
     submitsUntilAcknowledged(world, 1)
   },
 )
@@ -73,5 +77,34 @@ test('[RG13, RC3] two members that may both have forgotten do not confirm each o
   const masters = ['c1', 'c2'].map((cluster) => clusterRecovers(world, cluster))
   const hasEnded = () => masters.some(({ state }) => state.recovery === null)
   expect(world.run(5 * RECOVER_AFTER, hasEnded), describeWorld(world)).toBe(false)
-  for (const { state } of masters) expect(state.recovery?.witnesses).toMatchObject({ answered: { size: 1 }, sure: { size: 0 } })
+  for (const { state } of masters)
+    expect(state.recovery?.witnesses).toMatchObject({ answered: { size: 1 }, sure: { size: 0 } })
+})
+
+/** A network of one member has lost power. Its master is back, and its standby stays away. */
+function withoutStandby(options: Partial<WorldOptions>, meanwhile: (world: World) => void = () => {}) {
+  const world = smallWorld({ clusters: 1, nodes: 3, ...options })
+  const [, standby] = syncSetOf(world, 'c1')
+  meanwhile(world)
+  killCluster(world, 'c1')
+  world.run(1_000)
+  for (const { node } of world.nodesOf('c1')) if (node !== standby) world.start(node)
+  const host = clusterRecovers(world, 'c1')
+  return { world, host, standby: standby!, fallsBack: world.run(3 * RECOVER_AFTER, () => host.state.recovery === null) }
+}
+
+test.each([{}, { majorities: 1 }])(
+  '[RC3] a single member falls back if its arbiter has heard a log to its end: %o',
+  (options) => {
+    expect(withoutStandby(options).fallsBack).toBe(true)
+  },
+)
+
+test('[RC3] if the control plane has lost power too, it needs all logs, and then no operator', () => {
+  const { world, host, standby, fallsBack } = withoutStandby({}, ({ authorities }) => {
+    for (const authority of authorities.values()) authority.restart()
+  })
+  expect(fallsBack).toBe(false)
+  world.start(standby)
+  recoveryEnds(world, host)
 })

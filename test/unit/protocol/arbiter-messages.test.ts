@@ -34,7 +34,9 @@ function busyRegistry(): Created {
   cluster.operator({ act: 'pause', until: (cluster.now + 60_000) as UnixMs })
   const { registry } = cluster.state
   if (registry.status !== 'founded') throw new Error('not founded')
-  return { ...registry, reshape: OPAQUE_JWS }
+  // Only an authority notes which logs it has not heard to their end.
+  const acknowledged = new Map([...registry.acknowledged].map(([node, { isOpen: _, ...length }]) => [node, length]))
+  return { ...registry, acknowledged, reshape: OPAQUE_JWS }
 }
 
 const BALLOT = { counter: 7, node: B }

@@ -26,7 +26,7 @@ test('the frame of every message type matches the stored one', () => {
   expectGolden('peer-frames', Object.fromEntries(TYPES.map((type) => [type, toHex(encodePeer(PEER_SAMPLES[type]))])))
 })
 
-test.each([10])('[PV2] the frames of version %i match the stored ones, and are decoded unchanged', (version) => {
+test.each([10, 11])('[PV2] the frames of version %i match the stored ones, and are decoded unchanged', (version) => {
   const frames = TYPES.flatMap((type) => {
     const frame = encodePeerAs(version, PEER_SAMPLES[type])
     if (frame === null) return []

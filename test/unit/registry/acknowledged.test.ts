@@ -1,8 +1,8 @@
-import type { LogIndex } from '@baton/shared/base/ids'
+import type { Instant, LogIndex } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { RegistryWrite } from '@baton/shared/core/mastership/registry/messages'
 import { expect, test } from 'vitest'
-import { A, B, foundedCluster, POLICY, token } from './fixture.ts'
+import { A, B, foundedCluster, POLICY, type RegistryUnderTest, token } from './fixture.ts'
 
 const at = (index: number) => ({ durableIndex: index as LogIndex })
 
@@ -97,7 +97,7 @@ test('[EL6] a truncation is written at once', () => {
   cluster.register(B)
   cluster.report(B, at(100))
   const { write } = cluster.report(B, at(90))
-  expect(write).toEqual([{ kind: 'acknowledged', node: B, acknowledged: { token: token(1), ...at(90) } }])
+  expect(write).toEqual([{ kind: 'acknowledged', node: B, acknowledged: { token: token(1), ...at(90), isOpen: true } }])
 })
 
 test.each([
@@ -145,15 +145,23 @@ test.each(['reports', 'claims'])(
   },
 )
 
+/** Time passes, while every node goes on reporting what it has reported last. */
+function pass(cluster: RegistryUnderTest, ms: number): void {
+  const { hearing } = cluster.state
+  cluster.now += ms
+  const reports = new Map([...hearing.reports].map(([node, last]) => [node, { ...last, at: cluster.now as Instant }]))
+  cluster.state = { ...cluster.state, hearing: { ...hearing, reports } }
+}
+
 test('[RG3, EL6] reports are written with a new token or after a close, and otherwise at most once a minute', () => {
   const cluster = foundedCluster()
   const written = (writes: readonly RegistryWrite[]) => writes.filter((write) => write.kind === 'acknowledged')
   const quiet = cluster.report(B, at(11))
   expect(written(quiet.write)).toEqual([])
   expect(quiet.timers).toEqual([{ name: 'flush', after: LIMITS.reportWriteMs }])
-  cluster.now += LIMITS.reportWriteMs - 1
+  pass(cluster, LIMITS.reportWriteMs - 1)
   expect(written(cluster.report(B, at(12)).write)).toEqual([])
-  cluster.now += 1
+  pass(cluster, 1)
   expect(written(cluster.send({ kind: 'tick' }).write)).toMatchObject([{ node: B, acknowledged: { durableIndex: 12 } }])
   expect(written(cluster.report(B, at(13)).write)).toEqual([])
   expect(written(cluster.close(B).write)).toMatchObject([{ node: B, acknowledged: { durableIndex: 13 } }])
@@ -167,18 +175,39 @@ test('[EL6] waiting reports are written together, as soon as one of them has wai
     writes.flatMap((write) => (write.kind === 'acknowledged' ? write.node : []))
   cluster.report(A, at(20))
   cluster.report(B, at(20))
-  cluster.now += LIMITS.reportWriteMs
+  pass(cluster, LIMITS.reportWriteMs)
   cluster.send({ kind: 'tick' })
   cluster.report(B, at(21))
-  cluster.now += LIMITS.reportWriteMs / 2
+  pass(cluster, LIMITS.reportWriteMs / 2)
   cluster.report(A, at(22))
-  cluster.now += LIMITS.reportWriteMs / 2
+  pass(cluster, LIMITS.reportWriteMs / 2)
   const both = cluster.report(B, at(23))
   expect(written(both.write).sort()).toEqual([A, B])
   expect(both.timers).toEqual([])
   expect(cluster.report(A, at(24)).timers).toEqual([{ name: 'flush', after: LIMITS.reportWriteMs }])
   // A close writes only its own node, and the others keep waiting.
   const closed = cluster.close(B)
-  expect(written(closed.write)).toEqual([])
+  expect(written(closed.write)).toEqual([B])
   expect(closed.timers).toEqual([{ name: 'flush', after: LIMITS.reportWriteMs }])
 })
+
+test.each([
+  ['its session had closed', (cluster: RegistryUnderTest) => cluster.close(B), undefined],
+  ['it had fallen silent', (cluster: RegistryUnderTest) => silence(cluster), undefined],
+  ['it was running', () => {}, [B]],
+])('[RC3] a restarted authority has heard a log to its end unless the node was running: %s', (_, before, unheard) => {
+  const cluster = foundedCluster()
+  cluster.close(A)
+  before(cluster)
+  cluster.restart()
+  cluster.register(B)
+  cluster.report(B, { restarted: true })
+  cluster.now += cluster.policy.startupGraceMs
+  expect(cluster.claim(B, { kind: 'silence', forMs: 0 }, { restarted: true, recover: true })).toEqual({ ok: true })
+  expect(cluster.registry.recovery?.lastClean.unheard).toEqual(unheard)
+})
+
+function silence(cluster: RegistryUnderTest): void {
+  cluster.now += LIMITS.standbySilentMs
+  cluster.send({ kind: 'tick' })
+}

@@ -48,7 +48,7 @@ test('[RG2, RG8] without a first node that an operator has fenced, the founder b
   const cluster = awaitingFirstNodes()
   cluster.register(B)
   for (const node of [A, B]) cluster.shows(node, null)
-  expect(cluster.fence()).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining(C) })
+  expect(cluster.fence()).toMatchObject({ code: 'CLUSTER_FROZEN', why: expect.stringContaining(C) })
   expect(cluster.fence(C)).toEqual({ ok: true })
   for (const node of [A, B]) cluster.shows(node, null)
   cluster.report(B)

@@ -20,13 +20,13 @@ const REFUSED = { kind: 'refused' } as const
 const FROZEN = { ok: false, code: 'CLUSTER_FROZEN' }
 
 describe('a registry is frozen by', () => {
-  test('[RG8] a report of a higher token or of a second master, with one event each while the report is repeated', () => {
+  test('[RG8] a report of a higher token or of a second master, and only the second master is a conflict; a repeat logs nothing', () => {
     for (const said of [{ token: token(2) }, { role: 'master' }] as const) {
       const cluster = foundedCluster()
       const { version } = cluster
       const step = cluster.report(C, { ...said, heardMasterMs: 0 })
       expect(step.rejected?.code).toBe('TOKEN_CONFLICT')
-      expect(step.events.map(({ event }) => event)).toEqual(['report-conflict', 'frozen'])
+      expect(step.events.map(({ event }) => event)).toEqual('role' in said ? ['report-conflict', 'frozen'] : ['frozen'])
       expect(step.send.map(({ kind }) => kind)).toEqual(['heard', 'broadcast', 'wantShown'])
       expect(cluster.registry).toMatchObject({ version: version + 1, frozen: expect.stringContaining(C) })
       expect(cluster.report(C, { ...said }).events).toEqual([])

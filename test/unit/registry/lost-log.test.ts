@@ -100,7 +100,9 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
   test('[RC3 EL6] omits nodes whose logs are known to be incomplete, so that none of them ends the recovery early', () => {
     const cluster = emptied(A, B)
     cluster.claim(A, LOST, EMPTY_CLAIM)
-    expect(cluster.registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [], short: [A, B] } })
+    expect(cluster.registry.recovery).toEqual({
+      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [[B, 10]] },
+    })
     for (const from of [A, B]) {
       expect(cluster.recovered(A, { kind: 'log', from })).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
     }
@@ -123,7 +125,9 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
     cluster.report(B, EMPTY)
     cluster.elsewhere(AFTER)
     expect(cluster.claim(B, LOST, EMPTY_CLAIM)).toEqual({ ok: true })
-    expect(cluster.registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [], short: [A, B] } })
+    expect(cluster.registry.recovery).toEqual({
+      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [[B, 10]] },
+    })
   })
 })
 

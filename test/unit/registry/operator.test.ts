@@ -54,12 +54,15 @@ describe('allow-data-loss', () => {
 })
 
 describe('a fence on a live registry', () => {
-  test('[RG6] replaces the silence in other clusters only if it names every node that could lead', () => {
-    const cluster = lostCluster({ recovery: 'operator' })
-    cluster.elsewhere(0)
+  test('[RG6] stands in for the reports of other clusters if it names the sync set, unless those have got votes', () => {
+    const cluster = lostCluster()
+    cluster.elsewhere(POLICY.recoverAfterMs, 0)
     expect(cluster.fence(A)).toEqual({ ok: true })
     expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE' })
-    cluster.fence(A, B)
+    cluster.fence(B)
+    cluster.elsewhere(0)
+    expect(cluster.claim(C, LOST)).toMatchObject({ why: expect.stringContaining('received a vote') })
+    cluster.elsewhere(POLICY.recoverAfterMs, 0)
     expect(cluster.claim(C, LOST)).toEqual({ ok: true })
     expect(cluster.registry.fenced).toBeNull()
   })
@@ -70,12 +73,6 @@ describe('a fence on a live registry', () => {
       cluster.fence(...nodes)
       expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining(A) })
     }
-  })
-
-  test('[RG6] adds to a fence that is in force', () => {
-    const cluster = lostCluster({ recovery: 'operator' })
-    for (const node of [A, B]) cluster.fence(node)
-    expect(cluster.registry.fenced?.nodes).toEqual([A, B])
   })
 
   test.each([

@@ -38,7 +38,7 @@ describe('the claim of a restarted process', () => {
   test('[RG2 RC3] with recover is granted as recovering without the wait of RG6, and the mark keeps the claimant', () => {
     const { registry } = recovering()
     expect(registry).toMatchObject({ epoch: 2, master: B, syncSet: [B], lastGrant: { recovering: true } })
-    expect(registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [A, B] } })
+    expect(registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [A, B], lengths: [[A, 10]] } })
   })
 
   test('[RG2 RG3] with recover is refused while the master is heard, and from outside the sync set', () => {
@@ -54,7 +54,9 @@ describe('the claim of a restarted process', () => {
     cluster.report(A, { ...RESTARTED, ...SHORT })
     expect(cluster.claim(A, OWN, SHORT)).toMatchObject({ code: 'NOT_ELECTABLE' })
     expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toEqual({ ok: true })
-    expect(cluster.registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [B], short: [A] } })
+    expect(cluster.registry.recovery).toEqual({
+      lastClean: { token: token(1), syncSet: [B], short: [A], lengths: [[B, 10]] },
+    })
   })
 
   test('[RG2 EL6] that a report of its grown log has overtaken starts no recovery, and its repeat is granted clean', () => {

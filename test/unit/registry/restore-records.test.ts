@@ -30,7 +30,14 @@ function restoreFrom(
 }
 
 describe('the mark', () => {
-  const MARK = { token: token(1), syncSet: [A, B] }
+  const MARK = {
+    token: token(1),
+    syncSet: [A, B],
+    lengths: [
+      [A, 10],
+      [B, 10],
+    ],
+  }
 
   /** C has a recovering grant, of which the backup knows nothing. */
   function recovering() {
@@ -65,13 +72,16 @@ describe('the mark', () => {
   })
 
   test.each([
-    ['of the sync set', B, [A]],
-    ['outside the sync set', C, [A, B]],
-  ])('[RG13] takes in an emptied node %s, and then needs witnesses', (_, lost, syncSet) => {
-    const cluster = foundedCluster()
-    const { recovery } = restoreFrom(cluster, cluster.registry, (node) => (node === lost ? 'emptied' : WITNESSED))
-    expect(recovery?.lastClean).toEqual({ token: token(1), syncSet, short: [lost], needsWitnesses: true })
-  })
+    ['of the sync set', B, [A], [B, C]],
+    ['outside the sync set', C, [A, B], [C]],
+  ])(
+    '[RG13] takes in an emptied node %s, and then needs witnesses and the logs of all nodes',
+    (_, lost, syncSet, short) => {
+      const cluster = foundedCluster()
+      const { recovery } = restoreFrom(cluster, cluster.registry, (node) => (node === lost ? 'emptied' : WITNESSED))
+      expect(recovery?.lastClean).toEqual({ token: token(1), syncSet, short, needsWitnesses: true })
+    },
+  )
 
   test('[RG13] an emptied node keeps the registry frozen if no other member could tell, until an operator goes on', () => {
     const cluster = foundedCluster()
@@ -79,7 +89,12 @@ describe('the mark', () => {
     expect(restoreFrom(cluster, cluster.registry, (node) => (node === B ? 'emptied' : {})).frozen).not.toBeNull()
     cluster.fence()
     for (const node of ALL) cluster.shows(node, node === B ? null : lastGrant)
-    expect(cluster.registry.recovery?.lastClean).toEqual({ token: token(1), syncSet: [A], short: [B], needsAll: true })
+    expect(cluster.registry.recovery?.lastClean).toEqual({
+      token: token(1),
+      syncSet: [A],
+      short: [B, C],
+      needsAll: true,
+    })
   })
 
   test('[RG13, RC3] takes in a fenced node of the sync set, and then allows no fallback', () => {
@@ -88,10 +103,28 @@ describe('the mark', () => {
     cluster.fence(B)
     for (const node of [A, C]) cluster.shows(node, cluster.registry.lastGrant, null, WITNESSED)
     cluster.claim(A, OWN)
-    const lastClean = { token: token(1), syncSet: [A], short: [B], needsAll: true }
+    const lastClean = { token: token(1), syncSet: [A], short: [B, C], needsAll: true }
     expect(cluster.registry.lastGrant).toMatchObject({ ...token(2, 1), recovering: true, lastClean })
     expect(cluster.recovered(A, { kind: 'log', from: A, missing: [B] })).toMatchObject({ code: 'NOT_ELECTABLE' })
     expect(cluster.recovered(A, { kind: 'log', from: B })).toMatchObject({ code: 'STATEMENT_INVALID' })
+  })
+
+  test.each<[string, Kept, NodeId[] | undefined]>([
+    ['not if the sync set has run all the time', { isCurrent: true }, undefined],
+    ['if the master has asked to add it', { isCurrent: true, pending: [C] }, [C]],
+    ['if the sync set has restarted', {}, [C]],
+  ])('[RG13] takes in a fenced node outside the sync set: %s', (_, kept, short) => {
+    const cluster = foundedCluster()
+    cluster.operator({ act: 'freeze' })
+    cluster.fence(C)
+    for (const node of [A, B]) cluster.shows(node, cluster.registry.lastGrant, null, kept)
+    expect([cluster.registry.restore, cluster.registry.recovery?.lastClean.short]).toEqual([null, short])
+  })
+
+  test('[RG13] does not believe a node of the sync set that knows the grant, but has not re-synced yet', () => {
+    const cluster = foundedCluster()
+    const { recovery } = restoreFrom(cluster, cluster.registry, (node) => ({ ...WITNESSED, lacksLog: node !== A }))
+    expect(recovery?.lastClean).toMatchObject({ syncSet: [A], needsWitnesses: true })
   })
 
   test.each([

@@ -1,6 +1,7 @@
 import type { Instant, LogIndex, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
+import { isInTheWay, whyStill } from '@baton/shared/core/mastership/registry/operators/self-restore'
+import type { StoredGrant } from '@baton/shared/core/mastership/registry/types'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, grantOf, outcomeOf, REQUEST, RegistryUnderTest, token } from './fixture.ts'
 import { restored } from './restored.ts'
@@ -180,7 +181,7 @@ describe('a fence on a frozen registry', () => {
     const cluster = foundedCluster()
     cluster.operator({ act: 'freeze' })
     for (const node of [B, C]) cluster.close(node)
-    expect(cluster.fence(C)).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringMatching(/fence c1-c c1-b$/) })
+    expect(cluster.fence(C)).toMatchObject({ code: 'CLUSTER_FROZEN', why: expect.stringMatching(/fence c1-c c1-b$/) })
     expect(cluster.registry.generation).toBe(0)
     expect(cluster.fence(B, C)).toEqual({ ok: true })
     expect(cluster.shows(A, cluster.registry.lastGrant).events).toMatchObject([{ event: 'restore-accepted' }])
@@ -217,6 +218,17 @@ describe('a fence on a frozen registry', () => {
 
 describe('a registry that was lost completely', () => {
   const granted = () => ({ ...foundedCluster().registry.lastGrant, ...token(5), syncSet: [A, B] })
+
+  test('[RG14] is in the way of another one only by a signed grant, and only while it cannot restore itself', () => {
+    const cluster = emptied(A, B)
+    const isInTheWayAfter = (node: NodeId, grant: StoredGrant | null) =>
+      isInTheWay(cluster.shows(node, grant).state, cluster.now as Instant)
+    expect([isInTheWayAfter(A, null), isInTheWayAfter(A, granted()), isInTheWayAfter(B, granted())]).toEqual([
+      false,
+      true,
+      false,
+    ])
+  })
 
   test('[RG8] is founded from what its nodes show, without a grant', () => {
     const cluster = emptied(A, B)
