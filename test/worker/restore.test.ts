@@ -308,7 +308,9 @@ test('[RG13, ID3, ID8] an empty registry admits a named node whose join token ha
 test('[RG14] a control plane that refuses a failover and cannot restore fails its health check for a moment, but stays live', async () => {
   const [a, b, c] = await threeNodes(fresh())
   const { enter } = await emptied(b.known)
-  const start = Date.now()
+  // The isolate must have forgotten the refusals of other tests.
+  const start = Date.now() + 600_000
+  vi.mocked(Date.now).mockReturnValue(start)
   const statusOf = async (path: string) => (await get(`${ORIGIN}${path}`)).status
   const statusAt = (ms: number, { claims = false } = {}) => {
     vi.mocked(Date.now).mockReturnValue(start + ms)
