@@ -2,7 +2,7 @@ import type { Copy } from '@baton/shared/core/chain/retention/inventory'
 import { expect, test } from 'vitest'
 import { parseHeights } from '../../../node-runtime/src/cli/give-up.ts'
 import { awaitBlocks } from '../../../node-runtime/src/cli/operate/await-blocks.ts'
-import { heirIn } from '../../../node-runtime/src/cli/operate/continue-without.ts'
+import { heirIn } from '../../../node-runtime/src/cli/operate/recovery-continue.ts'
 import type { Tip } from '../../../node-runtime/src/cli/operate/known-sources.ts'
 
 const RECOVERING = { cluster: 'c1', master: 'c1-n1' }
@@ -65,4 +65,10 @@ test('[RC5] a node whose chain may be wrong is chosen only if no other is known 
   const members = ['c1-n1', 'c1-n2'].map((node) => ({ node, priority: 1, reportAgeMs: 0 }))
   const heir = (...tips: ReturnType<typeof tip>[]) => heirIn({ members, bars: [] } as never, members as never, tips)
   expect([heir(), heir(tip('c1-n1', 1), tip('c1-n2', 2)), heir(tip('c1-n2', 2))]).toEqual(['c1-n1', 'c1-n1', 'c1-n2'])
+})
+
+test('[RG6] a node without its log is chosen only if no other has one', () => {
+  const members = ['c1-n1', 'c1-n2'].map((node) => ({ node, priority: 1, reportAgeMs: 0 }))
+  const heir = (...short: string[]) => heirIn({ members, bars: [] } as never, members as never, [], short as never)
+  expect([heir('c1-n1'), heir('c1-n1', 'c1-n2')]).toEqual(['c1-n2', 'c1-n1'])
 })

@@ -16,19 +16,21 @@ test('[RG6] a permission of data loss that was not needed deposes no healthy mas
 
 test('[RG6] a fence does not count for a later loss, and a new one does', () => {
   const world = settledWorld({ codec: false, policy: { recoverAfterMs: 3_000, recovery: 'operator' } })
-  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') as NodeId[] })
+  const nodes = syncSetOf(world, 'c1') as NodeId[]
+  operate(world, 'c1', { act: 'fence', nodes })
   world.run(5_000)
-  for (const node of syncSetOf(world, 'c1')) world.kill(node)
+  for (const node of nodes) world.kill(node)
   expect(world.run(10_000, () => world.masterOf('c1') !== null)).toBe(false)
-  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') as NodeId[] })
+  operate(world, 'c1', { act: 'fence', nodes })
   expect(world.run(10_000, () => world.masterOf('c1') !== null)).toBe(true)
 })
 
 test('[RG6] a fence that has ended does not count again after a restart of the arbiter', () => {
   const world = settledWorld({ codec: false, policy: { recoverAfterMs: 3_000, recovery: 'operator' } })
-  operate(world, 'c1', { act: 'fence', nodes: syncSetOf(world, 'c1') as NodeId[] })
+  const nodes = syncSetOf(world, 'c1') as NodeId[]
+  operate(world, 'c1', { act: 'fence', nodes })
   world.run(5_000)
-  for (const node of syncSetOf(world, 'c1')) world.kill(node)
+  for (const node of nodes) world.kill(node)
   world.cutEdge()
   world.run(1_000)
   world.mendEdge()

@@ -1,7 +1,7 @@
 /** RG13: what the nodes keep for their registry, and what they wait for after it was restored. */
 import type { NodeId } from '@baton/shared/base/ids'
 import { unheardPromises } from '@baton/shared/core/node/peers/later-copies'
-import { isWitness } from '@baton/shared/core/node/recovery/ending'
+import { doubtOfWitness } from '@baton/shared/core/node/recovery/ending'
 import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
@@ -67,7 +67,7 @@ function withEmptiedStandbys(...clusters: string[]): World {
 test('[RG13, RC3] beside an emptied node, a cluster falls back on the word of a member that has forgotten nothing', () => {
   const world = withEmptiedStandbys('c1')
   const host = clusterRecovers(world, 'c1')
-  expect([host, world.masterOf('c2')!].map(({ state }) => isWitness(state))).toEqual([false, true])
+  expect([host, world.masterOf('c2')!].map(({ state, clock }) => doubtOfWitness(state, clock.now()))).toEqual(['unsure', undefined])
   recoveryEnds(world, host)
   submitsUntilAcknowledged(world, 1)
 })

@@ -4,7 +4,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, unsettled, violations } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
-import { recovers, recoveryEnds, worldToRecover } from '../../support/world/recovering.ts'
+import { operate, recovers, recoveryEnds, worldToRecover } from '../../support/world/recovering.ts'
 import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
@@ -209,8 +209,12 @@ test('[EL6, RG2, GU1] an emptied disk is not a second disk for an old master tha
 
   world.mendEdge()
   world.start(third)
-  // Every node has restarted, and the log of the heir is missing.
-  recoveryEnds(world, recovers(world, third))
+  // Every node has restarted, and the log of the heir is missing. The control plane has not heard the other log to its end (RC3).
+  const master = recovers(world, third)
+  world.run(1_000)
+  expect(master.state.election.view?.lastClean).toMatchObject({ syncSet: [third], unheard: expect.arrayContaining([third]) })
+  operate(world, 'c1', { act: 'end-recovery' })
+  recoveryEnds(world, master)
   expect(
     world.run(30_000, () => unsettled(world).length === 0),
     describeWorld(world),

@@ -3,7 +3,7 @@ import { toHex } from '@baton/shared/base/crypto/bytes'
 import { LIMITS } from '@baton/shared/base/limits'
 import { readRefusal } from '@baton/shared/formats/messages'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
-import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import { PEER_PROTOCOL, WITNESS_DOUBTS } from '@baton/shared/formats/peer-messages'
 import { decodePeer, encodePeerAs, peerCodec } from '@baton/shared/wire/peer-codec'
 import { PEER_MESSAGES } from '@baton/shared/wire/peer-messages-codec'
 import fc from 'fast-check'
@@ -59,14 +59,12 @@ test('[RT6] `keeping` carries the id of an archive', () => {
   expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
 })
 
-test('[RC3] `acts` carries that its sender is unsure', () => {
-  const message = { ...PEER_SAMPLES.acts, isUnsure: true } as const
+test.each(WITNESS_DOUBTS)('[RC3, PV2] `acts` carries that its sender is %s, but not to a node of 0.6.0', (doubt) => {
+  const message = { ...PEER_SAMPLES.acts, doubt }
   expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
+  expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.acts))
 })
 
-test('[PV2] a node of 0.6.0 gets `acts` without `isUnsure`', () => {
-  expect(encodePeerAs(10, { ...PEER_SAMPLES.acts, isUnsure: true })).toEqual(encodePeerAs(10, PEER_SAMPLES.acts))
-})
 
 test('[PV2] no frame is read in a version that this program does not speak', () => {
   for (const version of [PEER_PROTOCOL.min - 1, PEER_PROTOCOL.max + 1])
@@ -109,7 +107,7 @@ describe.each(TYPES)('%s', (type) => {
   test('is refused with a missing field, an extra field, or a field of another type', () => {
     const fields = fieldsOf(type)
     expect(decodePeer(encodeCanonical(fields.slice(0, -1)))).toMatchObject(MALFORMED)
-    expect(decodePeer(encodeCanonical([...fields, 0]))).toMatchObject(MALFORMED)
+    expect(decodePeer(encodeCanonical([...fields, -1]))).toMatchObject(MALFORMED)
     for (let at = 0; at < fields.length; at++) {
       // No field of a frame is a map.
       expect(decodePeer(encodeCanonical(fields.with(at, { a: 1 }))), `field ${at}`).toMatchObject(MALFORMED)
