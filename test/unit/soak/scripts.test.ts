@@ -19,10 +19,8 @@ const COPIES = Array.from({ length: 20 }, (_, at) => drawCopiesScript(at + 1))
 
 /** The tester loses no host for good, and has no wrong clock, forgotten upgrade or lone daemon. These tests make such a fault, and end it with that step. */
 const OTHER_TESTS: Readonly<Record<string, readonly [file: string, step: string]>> = {
-  'baton recovery end': ['backup', "'end'"],
   'baton cometbft confirm-fenced': ['cometbft-restart', "'confirm-fenced'"],
-  'baton recovery confirm-fenced': ['remedies', 'baton recovery confirm-fenced'],
-  'baton restore accept-incomplete': ['manual', 'accept-incomplete'],
+  'baton fence': ['remedies', 'baton fence'],
   'fix-host': ['remedies', "'fix-host'"],
   'fix-engine': ['remedies', "'fix-engine'"],
   upgrade: ['remedies', "'upgrade'"],
