@@ -101,7 +101,8 @@ test('[RG11] no node can invent or change events', async () => {
   // The head is of another event.
   await bring(a, { ...page, events: page.events.slice(0, -1) })
   await bring(a, { ...page, events: page.events.with(-1, { ...page.events.at(-1)!, event: 'changed' }) })
-  expect(await a.take('refused')).toMatchObject({ code: 'STATEMENT_INVALID' })
+  // The session goes on.
+  await a.report({ token: held })
   const after = await logOf(cluster)
   expect(after.slice(0, before.length)).toEqual(before)
   expect(after.map(({ event }) => event)).not.toContainEqual(page.events.at(-1)!.event)

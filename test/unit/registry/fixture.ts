@@ -240,7 +240,7 @@ export class RegistryUnderTest {
       session: this.session(node),
       grant: grant && grantOf(grant),
       reshape: reshape && grant && reshapeOf(grant, reshape),
-      memory: { ...NO_MEMORY, promised, ...memory },
+      memory: { ...NO_MEMORY, promised, isCurrent: false, ...memory },
       record,
     })
   }

@@ -164,3 +164,21 @@ test('[RG8] a reshape counts only when it names this cluster', () => {
   expect(step.rejected?.code).toBe('STATEMENT_INVALID')
   expect(cluster.registry).toMatchObject({ cluster: CLUSTER, frozen: null })
 })
+
+test.each<[string, (cluster: RegistryUnderTest) => unknown]>([
+  ['another node has a session', (cluster) => cluster.register(C)],
+  ['the master is fenced', (cluster) => cluster.fence(A)],
+])(
+  '[RG8] a registry that may be a snapshot grants to a standby that may have been removed only when %s',
+  (_, confirm) => {
+    const cluster = foundedCluster()
+    cluster.restart()
+    cluster.register(B)
+    cluster.now += 60_000
+    cluster.report(B)
+    const claim = () => cluster.claim(B, { kind: 'silence', forMs: 60_000 }, { mayBeRemoved: true })
+    expect(claim()).toMatchObject({ code: 'NOT_ELECTABLE', why: expect.stringContaining('baton fence c1-a') })
+    confirm(cluster)
+    expect(claim()).toEqual({ ok: true })
+  },
+)

@@ -101,7 +101,7 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
     const cluster = emptied(A, B)
     cluster.claim(A, LOST, EMPTY_CLAIM)
     expect(cluster.registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [[B, 10]] },
+      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [{ node: B, length: 10 }] },
     })
     for (const from of [A, B]) {
       expect(cluster.recovered(A, { kind: 'log', from })).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
@@ -126,7 +126,7 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
     cluster.elsewhere(AFTER)
     expect(cluster.claim(B, LOST, EMPTY_CLAIM)).toEqual({ ok: true })
     expect(cluster.registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [[B, 10]] },
+      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [{ node: B, length: 10 }] },
     })
   })
 })

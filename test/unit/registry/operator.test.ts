@@ -115,7 +115,7 @@ describe('a fence on a live registry', () => {
   })
 
   test('[RG6] is refused for a node that has never registered', () => {
-    expect(lostCluster().fence(A, D)).toMatchObject({ ok: false, code: 'UNKNOWN_NODE' })
+    expect(lostCluster().fence(A, D)).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
   })
 })
 

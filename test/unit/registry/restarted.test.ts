@@ -38,7 +38,9 @@ describe('the claim of a restarted process', () => {
   test('[RG2 RC3] with recover is granted as recovering without the wait of RG6, and the mark keeps the claimant', () => {
     const { registry } = recovering()
     expect(registry).toMatchObject({ epoch: 2, master: B, syncSet: [B], lastGrant: { recovering: true } })
-    expect(registry.recovery).toEqual({ lastClean: { token: token(1), syncSet: [A, B], lengths: [[A, 10]] } })
+    expect(registry.recovery).toEqual({
+      lastClean: { token: token(1), syncSet: [A, B], lengths: [{ node: A, length: 10 }] },
+    })
   })
 
   test('[RG2 RG3] with recover is refused while the master is heard, and from outside the sync set', () => {
@@ -55,7 +57,7 @@ describe('the claim of a restarted process', () => {
     expect(cluster.claim(A, OWN, SHORT)).toMatchObject({ code: 'NOT_ELECTABLE' })
     expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toEqual({ ok: true })
     expect(cluster.registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [B], short: [A], lengths: [[B, 10]] },
+      lastClean: { token: token(1), syncSet: [B], short: [A], lengths: [{ node: B, length: 10 }] },
     })
   })
 

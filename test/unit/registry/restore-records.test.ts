@@ -34,8 +34,8 @@ describe('the mark', () => {
     token: token(1),
     syncSet: [A, B],
     lengths: [
-      [A, 10],
-      [B, 10],
+      { node: A, length: 10 },
+      { node: B, length: 10 },
     ],
   }
 

@@ -135,6 +135,13 @@ describe('the state shown by nodes', () => {
 })
 
 describe('after a restore', () => {
+  test('[RG13, RT11] no master waits for the copies of a node of 0.6.0, which may never tell them', () => {
+    const { cluster, granted, promise } = restored()
+    promise([B, C])
+    cluster.shows(A, granted, null, { isCurrent: undefined })
+    expect(cluster.registry).toMatchObject({ restore: null, promised: [B, C] })
+  })
+
   test('[RG8, RG3] the master counts as heard under its existing token, so that no node replaces it because of silence', () => {
     const { cluster, promise } = restored()
     promise()
@@ -188,6 +195,10 @@ describe('a fence on a frozen registry', () => {
     expect(cluster.registry).toMatchObject({ generation: 1, frozen: null, restore: null, promised: [A] })
   })
 
+  test('[RG13] is refused for a name that no node knows', () => {
+    expect(restored().cluster.fence(STRANGER)).toMatchObject({ code: 'BAD_REQUEST' })
+  })
+
   test('[RG13] is refused while no node has a session', () => {
     const cluster = foundedCluster()
     cluster.operator({ act: 'freeze' })
@@ -207,6 +218,7 @@ describe('a fence on a frozen registry', () => {
   test('[RG8] records a master that it knows if a higher grant names one that it does not, and believes no log', () => {
     const { granted, first } = restored()
     const cluster = emptied(A, C)
+    cluster.shows(C, granted, null, { nodes: [B] })
     cluster.fence(B)
     cluster.shows(C, granted)
     cluster.shows(A, first)

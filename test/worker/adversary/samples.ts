@@ -6,6 +6,7 @@ import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-re
 import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { StatementKind } from '@baton/shared/formats/statements/types'
 import { signStatement } from '@baton/shared/trust/statements'
+import { HASH_A } from '../../support/samples/fixed-network.ts'
 import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import { clusterNamed, ProvenChanges } from '../../support/samples/proven-changes.ts'
 import { findingsOf, reportOf } from '../audited.ts'
@@ -210,6 +211,11 @@ export const FRAMES: Frames = {
     report: (await reportOf(node, [{ height: 7, result: 'a'.repeat(64) as never }])) as never,
   }),
   findings: async (node) => ({ t: 'findings', findings: (await findingsOf(node, {})) as never }),
+  getEvents: async () => ({ t: 'getEvents', seq: 7, hash: HASH_A }),
+  events: async ({ certificate: head }) => ({
+    t: 'events',
+    page: { events: [{ seq: 1, at: 0 as never, event: 'invented', previous: HASH_A, hash: HASH_A }], head },
+  }),
   getMasters: async () => ({ t: 'getMasters' }),
   mirror: async () => ({ t: 'mirror', value: '{}', events: [] }),
   asked: async () => ({ t: 'asked', request: 900_006, outcome: { ok: true }, events: [] }),
