@@ -23,7 +23,7 @@ import {
 import { refusal } from '../../../node-runtime/src/daemon/mastership/control-link/http-answer.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
-import { NODE, OPAQUE_JWS, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { HASH_A, NODE, OPAQUE_JWS, PAYLOADS } from '../../support/samples/fixed-network.ts'
 import { NO_MEMORY } from '../../support/samples/no-memory.ts'
 import { mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -48,6 +48,11 @@ const FRAMES: Frames = {
   masters: () => ({ t: 'masters', table: OPAQUE_JWS }),
   heard: ({ version }) => ({ t: 'heard', report: 1, version }),
   wantShown: (state) => ({ t: 'wantShown', offer: state.credential.grant }),
+  events: () => ({
+    t: 'events',
+    page: { events: [{ seq: 1, at: 0 as never, event: 'granted', previous: HASH_A, hash: HASH_A }], head: OPAQUE_JWS },
+  }),
+  wantEvents: () => ({ t: 'wantEvents', seq: 1 }),
   wantReport: () => ({ t: 'wantReport' }),
   refused: () => ({ t: 'refused', code: 'CERTIFICATE_EXPIRED', why: 'it has expired' }),
   ask: ({ master }) => ({

@@ -59,9 +59,18 @@ test('[RT11, RC3] there is no fallback while a folder has later blocks', () => {
   recoveryEnds(world, host)
 })
 
+test('[RT11, RG2] an empty registry grants nothing to a founder whose folder has blocks', () => {
+  const world = new World({ clusters: 1, nodes: 1 })
+  findsCopy(world.host('c1-n1'))
+  world.run(5_000)
+  const [authority] = world.authorities.values()
+  expect(authority!.state.registry).toMatchObject({ status: 'unfounded', frozen: expect.stringContaining('c1-n1') })
+})
+
 test('[RT11] a founder decides no first block while a folder has blocks', () => {
   const world = new World({ clusters: 1, nodes: 1 })
   const host = world.host('c1-n1')
+  expect(world.run(5_000, () => world.authorities.get(host.cluster)!.grants.length > 0)).toBe(true)
   findsCopy(host)
   expect(world.run(5_000, () => isLeading(host.state))).toBe(true)
   world.submit('c1-n1', 'first')

@@ -1,5 +1,6 @@
 import type { Epoch, Generation, LogIndex, Version } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { EventPage } from '@baton/shared/core/mastership/registry/event-chain'
 import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
@@ -8,6 +9,7 @@ import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type * as statements from '@baton/shared/formats/statements/schemas'
 import type { StatementKind, StatementPayloads } from '@baton/shared/formats/statements/types'
 import type { FromAuthority } from '@baton/shared/wire/control'
+import type { eventPageSchema } from '@baton/shared/wire/control-schemas'
 import {
   type fromAuthoritySchema,
   parseFromAuthority,
@@ -196,8 +198,16 @@ type Parsed<Schema extends z.ZodType> = ReadOnly<z.output<Schema>>
 
 test('the schemas have exactly the types of the interfaces (checked by the compiler)', () => {
   expectTypeOf<Parsed<typeof registryViewSchema>>().toEqualTypeOf<RegistryView>()
-  expectTypeOf<Parsed<typeof toAuthoritySchema>>().toEqualTypeOf<ReadOnly<ToAuthority>>()
-  expectTypeOf<Parsed<typeof fromAuthoritySchema>>().toEqualTypeOf<ReadOnly<FromAuthority>>()
+  // An event is `unknown` in the interface, and any JSON in the schema.
+  type Page = { readonly t: 'events' }
+  expectTypeOf<ReadOnly<Exclude<z.output<typeof toAuthoritySchema>, Page>>>().toEqualTypeOf<
+    ReadOnly<Exclude<ToAuthority, Page>>
+  >()
+  expectTypeOf<ReadOnly<Exclude<z.output<typeof fromAuthoritySchema>, Page>>>().toEqualTypeOf<
+    ReadOnly<Exclude<FromAuthority, Page>>
+  >()
+  expectTypeOf<z.output<typeof eventPageSchema>>().toExtend<EventPage>()
+  expectTypeOf<Parsed<typeof statements.record>>().toEqualTypeOf<ReadOnly<StatementPayloads['record']>>()
   expectTypeOf<Parsed<typeof genesisSchema>>().toEqualTypeOf<Genesis>()
   expectTypeOf<Parsed<typeof statements.grant>>().toEqualTypeOf<StatementPayloads['grant']>()
   expectTypeOf<Parsed<typeof statements.reshape>>().toEqualTypeOf<StatementPayloads['reshape']>()

@@ -35,7 +35,7 @@ async function rowsOf(stub: Stub): Promise<Rows> {
 /** What is on the disks of the cluster's authority and of the directory. Without `is_open`, which changes whenever a node reports or falls silent. */
 export async function durable(cluster: ClusterId): Promise<{ readonly authority: Rows; readonly directory: Rows }> {
   const rows = await rowsOf(authority(cluster))
-  const acknowledged = (rows.acknowledged ?? []).map((row) => ({ ...row, is_open: null }))
+  const acknowledged = (rows.acknowledged ?? []).map((row) => ({ ...(row as object), is_open: null }))
   return { authority: { ...rows, acknowledged }, directory: await rowsOf(directory()) }
 }
 
