@@ -309,7 +309,7 @@ function fullParts(): readonly Part[] {
       runs: 'beside-any',
       needs: ['haproxy'],
       files: without(
-        long('*-keys', '*operators', 'join', 'restore*', 'spare', 'backup*', 'home', 'policies*'),
+        long('*-keys', '*operators', 'join', 'recovery', 'spare', 'backup*', 'home', 'policies*'),
         long('members*'),
       ),
     },

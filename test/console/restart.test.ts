@@ -6,7 +6,7 @@ import { baton } from '../support/e2e/command.ts'
 import { card, expectAccessible, go, open, shows, verdict } from './browser.ts'
 import { signedIn } from './signed-in.ts'
 
-const WAITS = /waits for the log of c1-n2\.\sStart c1-n2.*baton recovery confirm-fenced c1/s
+const WAITS = /waits for the log of c1-n2\.\sStart c1-n2.*baton fence c1-n2/s
 
 test('[RG2, RC4] console, status and explain name the node that a restarted master waits for, and the commands that end the wait', async () => {
   const layout = { clusters: 1, nodesPerCluster: 2, policy: { recovery: 'operator' } } as const
@@ -28,9 +28,9 @@ test('[RG2, RC4] console, status and explain name the node that a restarted mast
   const ofNode = await open(browser, `http://${master.files.apiAddress}/`, { locale: 'zh-CN' })
   await shows(ofNode.locator('main'), 'c1 的主节点已重启')
 
-  await asAnn('recovery', 'confirm-fenced', 'c1', '--yes')
-  await shows(page.locator('main'), /c1 is recovering.*The chain needs this vote.*baton recovery end c1/)
-  await asAnn('recovery', 'end', 'c1', '--yes')
+  await asAnn('fence', 'c1-n2', '--yes')
+  await shows(page.locator('main'), /c1 is recovering.*The chain needs this vote.*baton recovery continue c1/)
+  await asAnn('recovery', 'continue', 'c1', '--yes')
   await expect.poll(status).toMatch(/c1-n1 +x +master .* no-standby\n/)
   await go(page, 'cluster?name=c1')
   await shows(card(page, 'Switches'), 'recovery: the node restarted, and a log was missing')

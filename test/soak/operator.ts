@@ -346,7 +346,7 @@ export class Operator {
         await Promise.all(hosts.map((host) => host.powerOff()))
         return 'done'
       case 'decide':
-        if (what.startsWith('docs/operate/restore.md')) return this.#restoreRegistry(problem)
+        if (what.startsWith('docs/operate/recovery.md#the-control-plane')) return this.#restoreRegistry(problem)
         return this.#agree(problem, hosts) ? this.#each(hosts, (host) => host.restart()) : 'needless'
       default: {
         const text = [what, ...problem.evidence].join('\n')
@@ -361,20 +361,12 @@ export class Operator {
     }
   }
 
-  /** The steps of docs/operate/restore.md. */
+  /** A frozen registry restores itself, or `baton explain` names the command that it waits for. */
   async #restoreRegistry({ cluster }: ProblemSummary): Promise<Result> {
     if (cluster === null) return 'needless'
-    const where = await this.#world.asOperator(cluster)
-    const { text } = await this.#world.baton(['explain', cluster, ...where])
-    const missing = this.#world.hostsOf(cluster).filter(({ runs }) => !runs)
-    if (text.includes('is being restored')) return this.#each(missing, (host) => host.start())
-    if (!/frozen|raise-generation/.test(text)) return 'needless'
-    const next = 1 + Math.max(0, ...(await this.#world.statuses()).map(({ generation }) => generation))
-    const raise = ['restore', 'raise-generation', cluster, '--yes', ...where]
-    let ran = await this.#world.baton(raise)
-    if (ran.status !== 0 && ran.text.includes('--to')) ran = await this.#world.baton([...raise, '--to', String(next)])
-    say(`  baton restore raise-generation: ${ran.text}`)
-    return ran.status === 0 ? 'done' : 'failed'
+    const { text } = await this.#world.baton(['explain', cluster, ...(await this.#world.asOperator(cluster))])
+    const command = /The registry is frozen.*(baton recovery continue \w+)/.exec(text)?.[1]
+    return command === undefined ? 'needless' : this.#run({ kind: 'run', command, on: null, cluster })
   }
 
   /** A node with an empty disk has taken the bare mount point for its archive. With the disk mounted, the alert leaves one step. */
@@ -412,7 +404,7 @@ export class Operator {
     }
     // This command prints more for a person to read, and changes nothing.
     if (words[0] === 'explain') return 'needless'
-    const confirms = ['recovery', 'rebuild', 'clear'].includes(words[0]!) ? ['--yes'] : []
+    const confirms = ['fence', 'recovery', 'rebuild', 'clear'].includes(words[0]!) ? ['--yes'] : []
     const where = host ? [] : await this.#world.asOperator(cluster!)
     const type = (more: readonly string[]) => this.#world.baton([...words, ...confirms, ...where, ...more], host?.user)
     const ran = await this.#insist(`${command} ${on}`, type)

@@ -155,16 +155,8 @@ describe.each([[[1]], [[2]], [[1, 1]]])('a network of %j nodes that is restored 
     await restoreAll(backups)
     await sleep(4 * RECOVER_AFTER_MS)
     for (const node of nodes) expect((await network.status(node))?.height).toBeLessThan(lost)
-    for (const cluster of names) {
-      if ((await network.status(`${cluster}-n1`))?.role === 'master') continue
-      const allowed = await operate(network, cluster, 'recovery', 'allow-data-loss', `${cluster}-n1`, '--yes')
-      expect(allowed, allowed.errors).toMatchObject({ status: 0 })
-    }
-    for (const cluster of names) {
-      await network.master(cluster)
-      const ended = await operate(network, cluster, 'recovery', 'end', cluster, '--yes')
-      expect(ended, ended.errors).toMatchObject({ status: 0 })
-    }
+    const goOn = (cluster: string) => operate(network, cluster, 'recovery', 'continue', cluster, '--yes')
+    for (const ended of await Promise.all(names.map(goOn))) expect(ended, ended.errors).toMatchObject({ status: 0 })
     await acknowledgedHeight(network)
     await network.whole()
     await network.agreed()

@@ -2,13 +2,14 @@
 import { appendFileSync, cpSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { backUpControlPlane } from '../../../node-runtime/src/operator/control-plane/backup.ts'
 import { ORIGINAL_FILE } from '../../../node-runtime/src/operator/control-plane/copies.ts'
 import { nextSteps } from '../../../node-runtime/src/operator/network/next-steps.ts'
 import { baton, type EndedCommand } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { askArbiter, operate } from '../../support/e2e/operator.ts'
+import { askArbiter, operate, tokenOf } from '../../support/e2e/operator.ts'
 
 const SOON = { timeout: 60_000, interval: 500 }
 const TEST_MS = 240_000
@@ -80,9 +81,12 @@ test('[RT11, RT10] a restore from an older backup takes the later ones, and give
   network.start(N1)
   await expect.poll(async () => (await network.status(N1))?.height, SOON).toBeGreaterThanOrEqual(newer.height)
   const heights = await refused(operate('recovery', 'continue', 'c1'), /archive may have later blocks/)
-  await must(operate('recovery', 'allow-data-loss', N1))
+  // The command also refuses when a master already recovers, as after a run that was interrupted.
+  const token = await tokenOf(network, 'c1', 'owner')
+  const arbiter = new AuthorityClient({ url: network.authorityUrl, network: network.files.genesis.network, token })
+  await arbiter.operate('c1', 'allow-data-loss', { node: N1, why: 'a test' }).finally(() => arbiter.close())
   await network.master('c1', 2)
-  expect(await refused(operate('recovery', 'end', 'c1'), /archive may have later blocks/)).toBe(heights)
+  expect(await refused(operate('recovery', 'continue', 'c1'), /archive may have later blocks/)).toBe(heights)
   await must(operate('recovery', 'continue', 'c1', '--give-up', heights))
   await write('after')
   expect(await has(N1, 'second')).toBe(true)

@@ -49,10 +49,7 @@ async function started(clusters: number) {
     async goOn(node: string) {
       const { cluster } = network.node(node).files
       await expect.poll(() => network.status(node), SLOWLY).not.toBeNull()
-      const run = (...words: string[]) => operate(network, cluster, 'recovery', ...words, '--yes')
-      expect(await run('allow-data-loss', node)).toMatchObject({ status: 0 })
-      await expect.poll(async () => (await network.status(node))?.role, SLOWLY).toBe('master')
-      expect(await run('continue', cluster)).toMatchObject({ status: 0 })
+      expect(await operate(network, cluster, 'recovery', 'continue', cluster, '--yes')).toMatchObject({ status: 0 })
     },
     async atControlPlane() {
       const answer = await fetch(`${network.authorityUrl}/v1/networks/${network.files.genesis.network}/notices`)

@@ -10,7 +10,7 @@ import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 /** With c1-n1, a whole cluster c1, and of the others what the chain needs. */
 const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
-/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft*`, `copies`, `drill`, `sample-project`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `release-*`. */
+/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `applications`, `cometbft*`, `copies`, `drill`, `sample-project`, `firewalls`, `founding`, `java-page`, `one-machine`, `lost-side`, `recovery`, `release-*`. */
 const ELSEWHERE = [
   'CONTRIBUTING.md',
   'docs/ledger/accounts.md',
@@ -23,6 +23,7 @@ const ELSEWHERE = [
   'docs/network/install.md',
   'docs/network/members.md',
   'docs/operate/drills.md',
+  'docs/operate/recovery.md',
   'docs/operate/restarts.md',
   'docs/operate/rolling-restart.md',
   'docs/operate/splits.md',
@@ -293,38 +294,6 @@ test('client.md: its program submits a transaction and reads the record', async 
   writeFileSync(at('program.mts'), `${program}\nconsole.log(height, receipt, value)\n`)
   const { status, output } = await reader.run('node program.mts')
   expect({ status, output }).toMatchObject({ status: 0, output: expect.stringContaining('ok: true') })
-})
-
-test('restore.md makes a frozen registry grant again', async () => {
-  const token = '--genesis genesis.json --owner-key trade/owners/c1.key.pem --out ann.token'
-  rmSync(at('ann.token'))
-  await reader.done(`baton operator create --cluster c1 --role owner --name Ann --expires 1d ${token}`)
-  const registry = `curl -s --oauth2-bearer "$(cat ann.token)" ${CONTROL_PLANE}/v1/networks/trade/clusters/c1`
-  let standby = ''
-  const endStandby = async () => {
-    const { master, syncSet } = JSON.parse(await reader.done(registry)).state
-    standby = syncSet.find((node: string) => node !== master)
-    await reader.end(standby)
-  }
-  await reader.shown('baton explain c1', CAN_FAIL_OVER)
-  await reader.done('baton restore freeze c1 --yes')
-  await reader.follow('docs/operate/restore.md', [
-    { command: 'baton restore accept-incomplete', answer: 'c1', before: endStandby },
-    {
-      command: 'baton restore freeze',
-      answer: 'c1',
-      before: async () => {
-        await reader.shown(registry, /"frozen":null/)
-        reader.startNode(standby)
-        await reader.shown('baton explain c1', CAN_FAIL_OVER)
-      },
-    },
-    { command: 'baton evict', answer: 'c1' },
-    { command: 'baton restore raise-generation', answer: 'c1', before: endStandby },
-    { command: 'baton explain', until: /being restored/, after: (output) => expect(output).toContain(standby) },
-  ])
-  reader.startNode(standby)
-  await reader.shown('baton explain c1', CAN_FAIL_OVER)
 })
 
 test('upgrades.md renews the control plane and restarts a node', async () => {

@@ -135,7 +135,7 @@ test(
     await load.more(5)
     await Promise.all(network.nodes.map((node) => node.kill()))
     network.start('c1-n1')
-    for (const command of ['baton recovery confirm-fenced c1', 'baton recovery end c1']) {
+    for (const command of ['baton fence c1-n2', 'baton recovery continue c1']) {
       const lastResort = [{ act: 'fence', on: ['c1-n2'] }, { command }].map((step) => expect.objectContaining(step))
       await advice(network).toMatchObject({ otherwise: expect.arrayContaining(lastResort) })
       expect(await operate(network, 'c1', ...command.split(' ').slice(1), '--yes')).toMatchObject({ status: 0 })
@@ -220,8 +220,8 @@ test(
       rmSync(join(files.folder, 'data'), { recursive: true })
       network.start(files.node)
     }
-    await advice(network).toMatchObject({ steps: [{ act: 'fence' }, { command: 'baton recovery confirm-fenced c1' }] })
-    expect(await operate(network, 'c1', 'recovery', 'confirm-fenced', 'c1', '--yes')).toMatchObject({ status: 0 })
+    await advice(network).toMatchObject({ steps: [{ act: 'fence' }, { command: 'baton recovery continue c1' }] })
+    expect(await operate(network, 'c1', 'recovery', 'continue', 'c1', '--yes')).toMatchObject({ status: 0 })
     const recovered = () =>
       network
         .events('c1-n1')
@@ -244,6 +244,8 @@ test('[DG2] status names a hung node, a bar, a waiting order, a pause and a froz
     ['pause c1 --for 10m', 'paused c1'],
     ['restore freeze c1 --yes', 'frozen c1'],
   ] as const) {
+    // A freeze lasts only while a node is away.
+    if (problem === 'frozen c1') await network.node('c1-n2').kill()
     expect(await operate(network, 'c1', ...command.split(' '), '--reason', 'a test')).toMatchObject({ status: 0 })
     await problems(network).toContain(problem)
   }
