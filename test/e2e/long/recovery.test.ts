@@ -55,22 +55,30 @@ async function operatorOf(starting: E2eNetwork | Promise<E2eNetwork>) {
       for (const name of readdirSync(disk))
         if (!name.startsWith('votes.')) rmSync(join(disk, name), { recursive: true })
   }
+  /** Copies the disks of stopped hosts. The returned function stops the hosts again, and puts the copies back. */
+  function copy(...hosts: string[]) {
+    for (const disk of hosts.map(diskOf)) cpSync(disk, `${disk}.copy`, { recursive: true })
+    return async () => {
+      await kill(...hosts)
+      for (const disk of hosts.map(diskOf)) {
+        rmSync(disk, { recursive: true })
+        renameSync(`${disk}.copy`, disk)
+      }
+    }
+  }
   return {
-    ...{ network, registry, status, explain, canFailOver, kill, start, empty },
+    ...{ network, registry, status, explain, canFailOver, kill, start, empty, copy },
     async startEmpty() {
       await empty(PLANE)
       await start(PLANE)
     },
-    /** Copies the disks of stopped hosts. The returned function stops the hosts again, and puts the copies back. */
-    copy(...hosts: string[]) {
-      for (const disk of hosts.map(diskOf)) cpSync(disk, `${disk}.copy`, { recursive: true })
-      return async () => {
-        await kill(...hosts)
-        for (const disk of hosts.map(diskOf)) {
-          rmSync(disk, { recursive: true })
-          renameSync(`${disk}.copy`, disk)
-        }
-      }
+    async snapshotPlane() {
+      await kill(PLANE)
+      const putBack = copy(PLANE)
+      // A snapshot of the disk keeps the inodes, so nothing shows that it is a copy.
+      rmSync(join(`${diskOf(PLANE)}.copy`, ORIGINAL_FILE))
+      await start(PLANE)
+      return putBack
     },
     /** Waits until the status at `node` advises the command, and runs it. */
     async follow(node: string, command: string) {
@@ -145,11 +153,7 @@ test.for([
 
 test('[RG8] a snapshot of the control plane that is frozen first does not grant to a standby that was dropped since', async () => {
   const { network, ...ann } = await started([2])
-  await ann.kill(PLANE)
-  const putBack = ann.copy(PLANE)
-  // A snapshot of the disk keeps the inodes, so nothing shows that it is a copy.
-  rmSync(join(network.files.folder, 'authority', 'state.copy', ORIGINAL_FILE))
-  await ann.start(PLANE)
+  const putBack = await ann.snapshotPlane()
   await ann.kill('c1-n2')
   await ann.write('paid', 'c1-n1')
   await ann.kill('c1-n1')
@@ -168,9 +172,7 @@ test('[RG8] a snapshot of the control plane that is frozen first does not grant 
 test('[RG8, RG13, GU2, ID7] an old control plane grants nothing until an absent node is back or fenced, and nothing is lost', async () => {
   const { network, ...ann } = await started([2, 3, 1, 1])
   const load = await SteadyLoad.start(network, { perSecond: 10 })
-  await ann.kill(PLANE)
-  const putBack = ann.copy(PLANE)
-  await ann.start(PLANE)
+  const putBack = await ann.snapshotPlane()
 
   // The copy lacks a failover of c1, and the eviction of c2's master, which leaves a bar.
   await load.more(10)
@@ -299,8 +301,9 @@ test('[RG13] a policy, and a member that genesis does not name, come back', asyn
   const published = async (what: string) => (await fetch(`${network.authorityUrl}/v1/networks/e2e/${what}`)).json()
   await expect.poll(() => published('masters'), SOON).toMatchObject({ masters: [{ generation: 1 }, { generation: 1 }] })
   const source = ['--genesis', network.files.genesisFile]
-  const { output } = await operate(network, 'c1', 'policy', 'show', ...source, '--cluster', 'c1', '--json')
-  expect(JSON.parse(output)).toMatchObject({ sequence: 1, recordedPolicy: 1 })
+  const shown = await operate(network, 'c1', 'policy', 'show', ...source, '--cluster', 'c1', '--json')
+  expect(shown, shown.errors).toMatchObject(DONE)
+  expect(JSON.parse(shown.output)).toMatchObject({ sequence: 1, recordedPolicy: 1 })
   await ann.failOver()
 })
 
@@ -340,10 +343,12 @@ test('[RG13, ID3] every node has joined by a token that has expired', async () =
   const token = await ann.asOwner('token', 'create', '--site', 'y', '--uses', '2', '--expires', `${JOIN_TOKEN_S}s`)
   const expired = sleep(JOIN_TOKEN_S * 1_000)
   for (const node of ['c1-n2', 'c1-n3'] as NodeId[]) {
-    const [folder, [port]] = [join(network.folder, node), await freePorts(1)]
+    const folder = join(network.folder, node)
+    // The node takes this port and the next one.
+    const port = (await freePorts(3)).find((one, _, all) => all.includes(one + 1))!
     const at = ['--data', folder, '--node', node, '--host', '127.0.0.1', '--base-port', `${port}`]
     expect(await baton('join', token.output.trim(), ...at)).toMatchObject(DONE)
-    const files = { folder, configFile: join(folder, 'baton.toml'), apiAddress: `127.0.0.1:${port! + 1}` }
+    const files = { folder, configFile: join(folder, 'baton.toml'), apiAddress: `127.0.0.1:${port + 1}` }
     network.adopt({ ...network.node('c1-n1').files, node, ...files })
     network.start(node)
   }
