@@ -6,7 +6,7 @@ import { appendFileSync, cpSync, readdirSync, renameSync, rmSync } from 'node:fs
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { ORIGINAL_FILE } from '../../../node-runtime/src/operator/control-plane/copies.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
@@ -34,6 +34,16 @@ function started(clusters: readonly number[], more: Partial<E2eOptions> = {}) {
 async function operatorOf(starting: E2eNetwork | Promise<E2eNetwork>) {
   const network = await starting
   onTestFinished(() => network.stop())
+  onTestFailed(() => {
+    const events = network.files.nodes.flatMap(({ node }) => network.events(node).map((one) => ({ ...one, node })))
+    const lines = events.map(({ at, node, event, msg }) => `${new Date(at).toISOString()} ${node} ${event}: ${msg}`)
+    console.error(
+      lines
+        .filter((line) => !line.includes(' decided: '))
+        .sort()
+        .join('\n'),
+    )
+  })
   const { folder, genesisFile, owners } = network.files
   const pair = await generateKeyPair()
   const signed = ['--cluster', 'c1', '--genesis', genesisFile, '--owner-key', owners[0]!.keyFile]
@@ -440,8 +450,8 @@ test('[RG2] a founder waits for its other first node until that node is fenced',
   // These disks look like those of a new network without the file of the first start.
   await ann.empty(PLANE, 'c1-n1', 'c1-n2')
   await ann.start(PLANE, 'c1-n1')
-  await expect.poll(() => ann.explain('c1'), SOON).toContain('It waits for c1-n2.')
-  await ann.follow('c1-n1', 'baton fence c1-n2')
+  await expect.poll(() => ann.explain('c1'), SOON).toMatch(/It waits for c1-n2\..*baton fence c1-n2/)
+  expect(await operate(network, 'c1', 'fence', 'c1-n2', '--yes')).toMatchObject(DONE)
   await ann.follow('c1-n1', 'baton recovery continue c1')
   await acknowledgedHeight(network, ['c1-n1'])
   await ann.start('c1-n2')
