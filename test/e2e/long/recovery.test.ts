@@ -310,8 +310,8 @@ test('[RG13] a policy, and a member that genesis does not name, come back', asyn
   await ann.startEmpty()
   const published = async (what: string) => (await fetch(`${network.authorityUrl}/v1/networks/e2e/${what}`)).json()
   await expect.poll(() => published('masters'), SOON).toMatchObject({ masters: [{ generation: 1 }, { generation: 1 }] })
-  const source = ['--genesis', network.files.genesisFile]
-  const shown = await operate(network, 'c1', 'policy', 'show', ...source, '--cluster', 'c1', '--json')
+  const source = ['--genesis', network.files.genesisFile, '--authority-url', network.authorityUrl]
+  const shown = await baton('policy', 'show', ...source, '--cluster', 'c1', '--json')
   expect(shown, shown.errors).toMatchObject(DONE)
   expect(JSON.parse(shown.output)).toMatchObject({ sequence: 1, recordedPolicy: 1 })
   await ann.failOver()
@@ -349,7 +349,7 @@ test('[RG13, ID1] every certificate is signed by an owner key that genesis does 
 })
 
 test('[RG13, ID3] every node has joined by a token that has expired', async () => {
-  const { network, ...ann } = await started([1])
+  const { network, ...ann } = await started([1], { policy: { syncReplicas: 1 } })
   const token = await ann.asOwner('token', 'create', '--site', 'y', '--uses', '2', '--expires', `${JOIN_TOKEN_S}s`)
   const expired = sleep(JOIN_TOKEN_S * 1_000)
   for (const node of ['c1-n2', 'c1-n3'] as NodeId[]) {

@@ -15,7 +15,7 @@ import {
 import { baton } from '../../support/e2e/command.ts'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { operate, tokenOf } from '../../support/e2e/operator.ts'
+import { tokenOf } from '../../support/e2e/operator.ts'
 
 const PER_SECOND = 60
 const FOUND_MS_MAX = 30_000
@@ -67,7 +67,8 @@ describe('a master whose application computes wrong results', () => {
     const copies = owners.map(({ cluster }) => `${proposal}.${cluster}`)
     for (const [at, { keyFile }] of owners.entries()) await baton(...sign, '--owner-key', keyFile, '--out', copies[at]!)
     expect(await baton('member', 'submit', ...copies, ...node)).toMatchObject({ status: 0 })
-    const shown = async () => (await operate(network, 'c1', 'policy', 'show', ...genesis)).output
+    const shown = async () =>
+      (await baton('policy', 'show', ...genesis, '--authority-url', network.authorityUrl)).output
     await expect.poll(shown, { timeout: FOUND_MS_MAX }).toContain('audit.missedInARow: 1024')
   }
 
