@@ -101,7 +101,7 @@ test.for([
     timeout: TEST_MS,
   },
   async ([, hasGap]) => {
-    const { network, write, filesOf, at, has, archived } = await member(1, { archives: true })
+    const { network, write, filesOf, at, operate, has, archived } = await member(1, { archives: true })
     // Each is in another file, and the node takes one file at a time.
     await archived('first')
     const early = readdirSync(at('archive'))
@@ -113,13 +113,15 @@ test.for([
     for (const name of gap) renameSync(at('archive', name), at(name))
     await network.startAuthority()
     network.start(N1)
+    const status = async () => (await baton('status', '--url', filesOf(N1).apiAddress)).output
     if (hasGap) {
-      const status = async () => (await baton('status', '--url', filesOf(N1).apiAddress)).output
       await expect.poll(status, SOON).toMatch(/^A folder of c1-n1 has later blocks than the chain.*no file with block/)
       await network.node(N1).kill()
       for (const name of gap) renameSync(at(name), at('archive', name))
       network.start(N1)
     }
+    await expect.poll(status, SOON).toContain('baton recovery continue c1')
+    await must(operate('recovery', 'continue', 'c1'))
     await write('after')
     expect(await has(N1, 'last')).toBe(true)
   },
@@ -137,12 +139,13 @@ test('[RC6, RT10] a snapshot of the control plane forks the chain: status says s
   // A snapshot of the disk keeps the inodes, so nothing shows that it is a copy.
   rmSync(at('snapshot', ORIGINAL_FILE))
   await network.startAuthority()
-  await network.node(standby).kill()
+  // A standby that restarts would wait for the log of the master.
+  network.node(standby).freeze()
   const left = await write('left')
   await Promise.all([network.node(master).kill(), network.killAuthority()])
   putBack(at('snapshot'), at('authority', 'state'))
   await network.startAuthority()
-  network.start(standby)
+  network.node(standby).thaw()
   // The old master will log blocks of this side behind its own last one.
   for (let block = 0; block < 5; block++) await write('stays')
   network.start(master)

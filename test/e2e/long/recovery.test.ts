@@ -2,11 +2,11 @@
  * The paths of docs/operate/recovery.md on real processes, with the commands that `baton status` advises. Other files have the rest: `backup` and
  * `old-disk` a restored host, `restarts` the fallback, `roll-forward` every disk, `cometbft-restart` a validator, and `spare` the spare.
  */
-import { appendFileSync, cpSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { appendFileSync, cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
-import { expect, onTestFailed, onTestFinished, test } from 'vitest'
+import { expect, onTestFailed, onTestFinished, test, vi } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { ORIGINAL_FILE } from '../../../node-runtime/src/operator/control-plane/copies.ts'
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
@@ -14,7 +14,7 @@ import { decideChange } from '../../../node-runtime/src/trial/local-network/memb
 import { baton } from '../../support/e2e/command.ts'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
-import { askArbiter, operate } from '../../support/e2e/operator.ts'
+import { askArbiter, operate, tokenOf } from '../../support/e2e/operator.ts'
 import { rolesIn } from '../../support/e2e/roles.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'
 
@@ -233,7 +233,7 @@ test('[RG8, RG13, GU2, ID7] an old control plane grants nothing until an absent 
   expect(load.failures).toEqual([])
 })
 
-test('[RG13] an ordinary node is lost too: status names it, one command restores, and once revoked it is not awaited', async () => {
+test('[RG13] an ordinary node is lost too: a fence restores, a recovery follows only after a restart, and a revoked node is not awaited', async () => {
   const { network, ...ann } = await started([3])
   const { master, standby, ordinary } = await rolesIn(network, 'c1')
   const lost = ordinary[0]!
@@ -243,19 +243,27 @@ test('[RG13] an ordinary node is lost too: status names it, one command restores
   await expect.poll(() => ann.status(master), SOON).toMatch(RegExp(`waits for ${lost}\\. .*baton fence ${lost}`))
   const canStop = await fetch(`http://${network.node(standby).files.apiAddress}/can-stop`)
   expect(await canStop.json()).toMatchObject({ canStop: false, why: expect.stringContaining('frozen') })
+  expect((await operate(network, 'c1', 'fence', standby, '--yes')).errors).toContain(`${standby} still reports`)
+  await ann.follow(standby, `baton fence ${lost}`)
+  await ann.restored('c1', { generation: 1, master, recovering: false })
+  await acknowledgedHeight(network, [master])
+
+  // A standby that has restarted may have an old disk, which has forgotten a takeover by the lost node.
+  await ann.startEmpty()
+  await expect.poll(() => ann.status(master), SOON).toContain(`waits for ${lost}.`)
   network.signal(standby, 'SIGTERM')
   await network.ended(standby)
   expect(network.logOf(standby)).toContain('c1 does not vote until this node or the arbiter is back')
   network.start(standby)
   await expect.poll(() => ann.status(standby), SOON).toContain(`waits for ${lost}.`)
-  expect((await operate(network, 'c1', 'fence', standby, '--yes')).errors).toContain(`${standby} still reports`)
   await ann.follow(standby, `baton fence ${lost}`)
-  await ann.restored('c1', { generation: 1, master, recovering: false })
+  await ann.follow(standby, 'baton recovery continue c1')
+  await ann.restored('c1', { generation: 2, master, recovering: false })
 
   expect(await ann.asOwner('node', 'revoke', lost, '--reason', 'lost', '--yes')).toMatchObject(DONE)
   await acknowledgedHeight(network, [master])
   await ann.startEmpty()
-  await ann.restored('c1', { generation: 2, master, recovering: false })
+  await ann.restored('c1', { generation: 3, master, recovering: false })
   await ann.failOver()
 })
 
@@ -310,6 +318,10 @@ test('[RG13] a policy, and a member that genesis does not name, come back', asyn
   await ann.startEmpty()
   const published = async (what: string) => (await fetch(`${network.authorityUrl}/v1/networks/e2e/${what}`)).json()
   await expect.poll(() => published('masters'), SOON).toMatchObject({ masters: [{ generation: 1 }, { generation: 1 }] })
+  const token = join(network.folder, 'viewer.token')
+  writeFileSync(token, await tokenOf(network, 'c1', 'viewer'), { mode: 0o600 })
+  vi.stubEnv('BATON_OPERATOR_TOKEN_FILE', token)
+  onTestFinished(() => void vi.unstubAllEnvs())
   const source = ['--genesis', network.files.genesisFile, '--authority-url', network.authorityUrl]
   const shown = await baton('policy', 'show', ...source, '--cluster', 'c1', '--json')
   expect(shown, shown.errors).toMatchObject(DONE)

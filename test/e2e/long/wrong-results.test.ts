@@ -67,8 +67,7 @@ describe('a master whose application computes wrong results', () => {
     const copies = owners.map(({ cluster }) => `${proposal}.${cluster}`)
     for (const [at, { keyFile }] of owners.entries()) await baton(...sign, '--owner-key', keyFile, '--out', copies[at]!)
     expect(await baton('member', 'submit', ...copies, ...node)).toMatchObject({ status: 0 })
-    const shown = async () =>
-      (await baton('policy', 'show', ...genesis, '--authority-url', network.authorityUrl)).output
+    const shown = async () => (await baton('policy', 'show', ...node)).output
     await expect.poll(shown, { timeout: FOUND_MS_MAX }).toContain('audit.missedInARow: 1024')
   }
 
