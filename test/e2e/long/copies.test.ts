@@ -10,17 +10,22 @@ import { nextSteps } from '../../../node-runtime/src/operator/network/next-steps
 import { baton, type EndedCommand } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { askArbiter, operate, tokenOf } from '../../support/e2e/operator.ts'
+import { Wiring } from '../../support/e2e/wiring.ts'
 
 const SOON = { timeout: 60_000, interval: 500 }
 const TEST_MS = 240_000
 const N1 = 'c1-n1'
 
-async function member(nodes: number, { archives = false } = {}) {
+async function member(nodes: number, { archives = false, wiring = null as Wiring | null } = {}) {
   const network = await E2eNetwork.start({
     clusters: [nodes],
     preset: 'metro',
     policy: { recoverAfterMs: 5_000 } as never,
-    prepare({ nodes, folder }) {
+    release: () => wiring?.close(),
+    async prepare(files) {
+      const { nodes, folder } = files
+      await wiring?.betweenNodes(files)
+      await wiring?.toControlPlane(files)
       if (archives) appendFileSync(nodes[0]!.configFile, `\n[archive]\nfolder = "${folder}/archive"\nevery = "2s"\n`)
     },
   })
@@ -115,7 +120,7 @@ test.for([
     network.start(N1)
     const status = async () => (await baton('status', '--url', filesOf(N1).apiAddress)).output
     if (hasGap) {
-      await expect.poll(status, SOON).toMatch(/^A folder of c1-n1 has later blocks than the chain.*no file with block/)
+      await expect.poll(status, SOON).toMatch(/^No node of c1 has a complete log.*no file with block/)
       await network.node(N1).kill()
       for (const name of gap) renameSync(at(name), at('archive', name))
       network.start(N1)
@@ -130,7 +135,8 @@ test.for([
 test('[RC6, RT10] a snapshot of the control plane forks the chain: status says so, and one side goes only by its heights', {
   timeout: TEST_MS,
 }, async () => {
-  const { network, write, filesOf, at } = await member(2)
+  const wiring = new Wiring()
+  const { network, write, filesOf, at } = await member(2, { wiring })
   await write('common')
   const { name: master } = await network.master('c1')
   const standby = master === N1 ? 'c1-n2' : N1
@@ -139,13 +145,13 @@ test('[RC6, RT10] a snapshot of the control plane forks the chain: status says s
   // A snapshot of the disk keeps the inodes, so nothing shows that it is a copy.
   rmSync(at('snapshot', ORIGINAL_FILE))
   await network.startAuthority()
-  // A standby that restarts would wait for the log of the master.
-  network.node(standby).freeze()
+  // The standby runs on, and does not learn that it is dropped. After a restart, it would wait for the log of the master.
+  wiring.cut(standby)
   const left = await write('left')
   await Promise.all([network.node(master).kill(), network.killAuthority()])
   putBack(at('snapshot'), at('authority', 'state'))
   await network.startAuthority()
-  network.node(standby).thaw()
+  wiring.mend()
   // The old master will log blocks of this side behind its own last one.
   for (let block = 0; block < 5; block++) await write('stays')
   network.start(master)
