@@ -24,7 +24,6 @@ const ELSEWHERE = [
   'docs/network/members.md',
   'docs/operate/drills.md',
   'docs/operate/recovery.md',
-  'docs/operate/restarts.md',
   'docs/operate/rolling-restart.md',
   'docs/operate/splits.md',
   'docs/start/one-machine.md',
