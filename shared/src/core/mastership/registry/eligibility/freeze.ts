@@ -1,5 +1,6 @@
 /** RG8: freezes a registry when a node or the directory knows a newer state: the registry is an old copy, or the newer state is forged. */
 
+import { fencedNodes } from './permissions.ts'
 import type { NodeId, Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { Refusal, RegistryContext, RegistryEvidence, RegistryStep } from '../messages.ts'
