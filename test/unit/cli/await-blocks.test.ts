@@ -2,8 +2,8 @@ import type { Copy } from '@baton/shared/core/chain/retention/inventory'
 import { expect, test } from 'vitest'
 import { parseHeights } from '../../../node-runtime/src/cli/give-up.ts'
 import { awaitBlocks } from '../../../node-runtime/src/cli/operate/await-blocks.ts'
-import { heirIn } from '../../../node-runtime/src/cli/operate/recovery-continue.ts'
 import type { Tip } from '../../../node-runtime/src/cli/operate/known-sources.ts'
+import { heirIn } from '../../../node-runtime/src/cli/operate/recovery-continue.ts'
 
 const RECOVERING = { cluster: 'c1', master: 'c1-n1' }
 const tip = (node: string, height: number) => ({ cluster: node.slice(0, 2), node, height })

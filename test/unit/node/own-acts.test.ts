@@ -1,10 +1,11 @@
 /** RC4: after an operator has ended a recovery, the master first adopts the acts of its cluster that other members hold. */
-import { decodeContent } from '@baton/shared/formats/log/content-codec'
+
 import { tipHeight } from '@baton/shared/core/node/state'
+import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { expect, test } from 'vitest'
 import type { Host } from '../../support/world/host.ts'
 import { clusterRecovers, loseDisks, smallWorld } from '../../support/world/lost-disks.ts'
-import { eventsOf, killCluster, operate, recoveryEnds, startCluster } from '../../support/world/recovering.ts'
+import { eventsOf, killCluster, operate, startCluster } from '../../support/world/recovering.ts'
 import { submitsUntilAcknowledged } from '../../support/world/settled.ts'
 
 function votesAt({ disk }: Host, height: number) {

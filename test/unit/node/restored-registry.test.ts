@@ -67,7 +67,10 @@ function withEmptiedStandbys(...clusters: string[]): World {
 test('[RG13, RC3] beside an emptied node, a cluster falls back on the word of a member that has forgotten nothing', () => {
   const world = withEmptiedStandbys('c1')
   const host = clusterRecovers(world, 'c1')
-  expect([host, world.masterOf('c2')!].map(({ state, clock }) => doubtOfWitness(state, clock.now()))).toEqual(['unsure', undefined])
+  expect([host, world.masterOf('c2')!].map(({ state, clock }) => doubtOfWitness(state, clock.now()))).toEqual([
+    'unsure',
+    undefined,
+  ])
   recoveryEnds(world, host)
   submitsUntilAcknowledged(world, 1)
 })

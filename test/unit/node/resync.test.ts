@@ -212,7 +212,10 @@ test('[EL6, RG2, GU1] an emptied disk is not a second disk for an old master tha
   // Every node has restarted, and the log of the heir is missing. The control plane has not heard the other log to its end (RC3).
   const master = recovers(world, third)
   world.run(1_000)
-  expect(master.state.election.view?.lastClean).toMatchObject({ syncSet: [third], unheard: expect.arrayContaining([third]) })
+  expect(master.state.election.view?.lastClean).toMatchObject({
+    syncSet: [third],
+    unheard: expect.arrayContaining([third]),
+  })
   operate(world, 'c1', { act: 'end-recovery' })
   recoveryEnds(world, master)
   expect(

@@ -65,7 +65,6 @@ test.each(WITNESS_DOUBTS)('[RC3, PV2] `acts` carries that its sender is %s, but 
   expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.acts))
 })
 
-
 test('[PV2] no frame is read in a version that this program does not speak', () => {
   for (const version of [PEER_PROTOCOL.min - 1, PEER_PROTOCOL.max + 1])
     expect(() => decodePeer(encodePeer(PEER_SAMPLES.wantActs), version)).toThrow('was never agreed')

@@ -1,12 +1,12 @@
 /** RG8: freezes a registry when a node or the directory knows a newer state: the registry is an old copy, or the newer state is forged. */
 
-import { fencedNodes } from './permissions.ts'
 import type { NodeId, Version } from '../../../../base/ids.ts'
 import { stepOf } from '../../../../base/step.ts'
 import type { Refusal, RegistryContext, RegistryEvidence, RegistryStep } from '../messages.ts'
 import { changed, eventOf, followedBy } from '../outcome.ts'
 import type { Created, FoundedRegistry, Hearing } from '../types.ts'
 import { refusal } from './electable.ts'
+import { fencedNodes } from './permissions.ts'
 import { restoreWaits } from './restore-best.ts'
 
 /** Why the registry decides nothing about the mastership: it is frozen or being restored. Null: it decides. */
