@@ -9,7 +9,7 @@ import { bundleTypes } from './bundle-types.ts'
 import { bundledComponents, type Component, licenceTexts } from './components.ts'
 import { CLIENT_ENTRY, writeClientBundles } from './library-bundles.ts'
 
-const DESCRIPTION = 'The client library of Baton, for Node 24, Cloudflare Workers and browsers.'
+const DESCRIPTION = 'The client library of Baton, for Node 26, Cloudflare Workers and browsers.'
 
 /** @returns the packages that are bundled in it */
 export async function writeClientPackage(folder: string): Promise<Component[]> {

@@ -1,6 +1,6 @@
 // Runs before `npm start` and `npm test`, under any Node from version 18 on, so it is plain JavaScript without
 // dependencies. Runs `npm ci` when node_modules differs from the lockfile. npm puts node_modules/.bin first in PATH
-// before it starts a script and resolves `node` only then. So the script that follows this one runs under the Node 24
+// before it starts a script and resolves `node` only then. So the script that follows this one runs under the Node 26
 // that was just installed.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
@@ -10,13 +10,13 @@ import { fileURLToPath } from 'node:url'
 /** What identifies an installed package. Versions of npm differ in which other fields of the lockfile they copy. */
 const IDENTITY = ['version', 'integrity', 'link']
 /** The oldest Node that can take the place of the one in `test/toolchain`. */
-const OLDEST_NODE = { major: 24, minor: 11 }
+const OLDEST_NODE = { major: 26, minor: 10 }
 const CHECK_REGISTRY = 'check the network and `npm config get registry`, then give the same command again'
 
 /** Returns what is wrong and what to do, or null if workerd and the signals of the demo work on this system. */
 export function whyUnsupported({ platform, arch, hasGlibc }) {
   const what = (system) => `a checkout runs on Linux with glibc and on macOS, on x64 or arm64; this is ${system}`
-  const debian = 'use a Debian image, such as node:24-slim'
+  const debian = 'use a Debian image, such as node:26-slim'
   if (platform === 'win32') return [what('Windows'), 'clone the repository inside WSL 2, and give the command there']
   if (platform === 'linux' && !hasGlibc) return [what('Linux without glibc, such as Alpine'), debian]
   const fits = ['linux', 'darwin'].includes(platform) && ['x64', 'arm64'].includes(arch)
@@ -81,13 +81,13 @@ function install(root) {
   const hasGlibc = process.report.getReport().header.glibcVersionRuntime !== undefined
   const unsupported = whyUnsupported({ platform: process.platform, arch: process.arch, hasGlibc })
   if (unsupported !== null) fail(...unsupported)
-  const why = whyInstall(root) ?? (linkNode(root) ? null : 'the Node 24 of this project is not installed')
+  const why = whyInstall(root) ?? (linkNode(root) ? null : 'the Node 26 of this project is not installed')
   if (why === null) return
   console.log(`baton: ${why}; running \`npm ci\` once (half a minute)`)
   runNpm(root, process.execPath, 'ci')
   if (!linkNode(root)) {
     fail(
-      `the Node 24 of this project could not be downloaded, and Node ${process.versions.node} cannot run the sources`,
+      `the Node 26 of this project could not be downloaded, and Node ${process.versions.node} cannot run the sources`,
       `install Node ${OLDEST_NODE.major}.${OLDEST_NODE.minor} or newer, or ${CHECK_REGISTRY}`,
     )
   }

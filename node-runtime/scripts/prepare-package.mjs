@@ -1,4 +1,4 @@
-// Builds the package with the Node 24 of this project, which may have to be installed first. Plain JavaScript, for any Node from version 18 on.
+// Builds the package with the Node 26 of this project, which may have to be installed first. Plain JavaScript, for any Node from version 18 on.
 //
 // `npm pack -w node-runtime` runs this with `--pack`. npm also runs it as `prepare`: after each installation in a checkout, which needs only the link to Node,
 // and when a git URL is installed. For that, npm clones the repository, installs it there, and runs `prepare` again before it packs the clone.

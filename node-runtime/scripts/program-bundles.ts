@@ -41,7 +41,7 @@ export const COMMON: BuildOptions = {
   absWorkingDir: ROOT,
   bundle: true,
   format: 'esm',
-  target: 'node24',
+  target: 'node26',
   sourcemap: false,
   // Some packages name the authors of copied code only there.
   legalComments: 'eof',

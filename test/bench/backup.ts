@@ -47,7 +47,7 @@ export async function measureBackup({ blocks, records }: JoinOptions): Promise<B
     const without = await feltDuring(network, load, dataFolder, () => sleep(PHASE_MS))
     let backup: ProcessCost = { seconds: 0, processorSeconds: 0, peakMB: 0 }
     const meanwhile = await feltDuring(network, load, dataFolder, async () => {
-      for (const until = performance.now() + PHASE_MS; performance.now() < until; ) {
+      for (const until = performance.now() + PHASE_MS; performance.now() < until;) {
         rmSync(out, { recursive: true, force: true })
         backup = await costOf(program, 'backup', dataFolder, '--out', out)
       }

@@ -24,7 +24,7 @@ export function signingTimes(home: string, sinceMs: number): readonly number[] {
 }
 
 function* recordsOf(log: Buffer): Iterable<Message> {
-  for (let at = 0; at + HEAD_BYTES <= log.length; ) {
+  for (let at = 0; at + HEAD_BYTES <= log.length;) {
     const end = at + HEAD_BYTES + log.readUInt32BE(at + HEAD_BYTES / 2)
     if (end > log.length) return
     yield new Message(log.subarray(at + HEAD_BYTES, end))

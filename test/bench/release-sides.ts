@@ -56,7 +56,7 @@ async function startSide(
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     external: ['sodium-native', 'esbuild', 'miniflare'],
     banner: { js: BANNER },
   })

@@ -72,7 +72,7 @@ const TOOLS = {
     chmod 755 . && mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus bookworm root "$mirror"`,
   ),
   // Not a dependency, because `npm start` would have to install it.
-  knip: kept('knip-6.49.0', 'node_modules/.bin/knip', 'npm install --prefix . knip@6.49.0'),
+  knip: kept('knip-6.63.0', 'node_modules/.bin/knip', 'npm install --prefix . knip@6.63.0'),
   // The oldest Node that the README promises, with the npm that it came with.
   'node-18': kept('node-18', 'node_modules', `npm install --prefix . node-linux-${process.arch}@18.0.0 npm@8.6.0`),
 } satisfies Record<string, Tool>

@@ -42,7 +42,7 @@ describe('the package', () => {
   it('[PKG1] contains bundled JavaScript and the native verifier: no install scripts, and no dependency that must be there', () => {
     const installed = join(folder, 'prefix/lib/node_modules/@baton/node')
     const packed = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as Record<string, unknown>
-    expect(packed).toMatchObject({ name: '@baton/node', engines: { node: '>=24' } })
+    expect(packed).toMatchObject({ name: '@baton/node', engines: { node: '>=26' } })
     expect(packed.dependencies).toBeUndefined()
     expect(Object.keys(packed.optionalDependencies as object)).toEqual(['koffi', 'miniflare', 'sodium-native'])
     const scripts = Object.keys((packed.scripts ?? {}) as object)

@@ -76,7 +76,7 @@ async function repeat(forSeconds: number, work: () => Promise<void>): Promise<nu
 
 async function runBatch(): Promise<readonly Buffer[]> {
   const batch: Buffer[] = []
-  for (const end = performance.now() + BATCH.ms; batch.length < BATCH.inputs && performance.now() < end; ) {
+  for (const end = performance.now() + BATCH.ms; batch.length < BATCH.inputs && performance.now() < end;) {
     const input = mutated(random, random.pick(random.chance(0.5) ? corpus.slice(-NEWEST) : corpus), corpus, words)
     batch.push(input)
     await run(input)

@@ -1,5 +1,5 @@
 /** What a forger does to one field of a file: changes it, drops it, or swaps it with the next. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LONG } from '../checks/long.ts'
 import { seedOr } from '../checks/seed.ts'
 

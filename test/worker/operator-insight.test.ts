@@ -45,7 +45,7 @@ describe('views for operators', () => {
     const whole = await page('after=0')
     expect(whole).not.toHaveProperty('previous')
     const read: number[] = []
-    for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null; ) {
+    for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null;) {
       const { events, previous } = await page(`before=${before}&limit=2`)
       read.unshift(...events.map(({ seq }) => seq))
       before = previous ?? null

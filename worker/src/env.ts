@@ -52,8 +52,7 @@ export interface AlertWebhook {
 }
 
 export type ConfigResult =
-  | { readonly ok: true; readonly config: Config }
-  | { readonly ok: false; readonly error: BatonError }
+  { readonly ok: true; readonly config: Config } | { readonly ok: false; readonly error: BatonError }
 
 let read: { readonly texts: string; readonly result: Promise<ConfigResult> } | undefined
 

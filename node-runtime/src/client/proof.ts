@@ -33,8 +33,7 @@ export interface ProvenTransaction {
 
 /** A path in a Merkle tree fits several positions, because no header has the number of transactions. So only the receipt proves `index`. */
 export type DecidedTransaction =
-  | (ProvenTransaction & { readonly receipt: Receipt })
-  | (Omit<ProvenTransaction, 'index'> & { readonly receipt: null })
+  (ProvenTransaction & { readonly receipt: Receipt }) | (Omit<ProvenTransaction, 'index'> & { readonly receipt: null })
 
 const inclusion = z.object({ index: id.count, size: id.count, path: z.array(id.hash).max(64) })
 /** @internal */

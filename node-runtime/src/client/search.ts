@@ -72,7 +72,7 @@ export async function lastOwnerChanges<One>(
   ask: (options: PageOptions) => Promise<TransactionPage<One> | null>,
 ): Promise<readonly One[] | null> {
   const found: One[] = []
-  for (let before: string | null = String(upTo + 1); before !== null && found.length < LIMITS.historyVersions; ) {
+  for (let before: string | null = String(upTo + 1); before !== null && found.length < LIMITS.historyVersions;) {
     const page = await ask({ before, limit: LIMITS.historyVersions - found.length, minHeight: upTo })
     if (page === null) return null
     found.push(...page.transactions)

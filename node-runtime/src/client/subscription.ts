@@ -85,7 +85,7 @@ export class Subscription {
   async *blocks(): AsyncGenerator<ShownBlock, void> {
     try {
       await this.#nodes.discovery?.refresh()
-      for (let endpoint = this.#nodes.choice.next(); ; ) {
+      for (let endpoint = this.#nodes.choice.next(); ;) {
         this.#ended.throwIfAborted()
         try {
           if (endpoint === null)

@@ -34,7 +34,7 @@ export async function* everyFound(
     }
   }
   // An archive has no index of accounts or keys.
-  for (let from = 1; from < first && !isRecentEnough; ) {
+  for (let from = 1; from < first && !isRecentEnough;) {
     const { blocks } = await client.blocks({ from, to: first - 1 })
     if (blocks.length === 0) throw new BatonError('NOT_HERE', `the node does not give block ${from}`)
     for (const { height, executed } of blocks) {

@@ -10,7 +10,7 @@ export function sharedLimit(root = '/'): number {
   const files = v1 === undefined ? ['memory.max', 'memory.high'] : ['memory.limit_in_bytes']
   const mount = join(root, 'sys/fs/cgroup', v1 === undefined ? '' : 'memory')
   const limits: number[] = []
-  for (let group = v1 ?? /^0::(\/.*)$/m.exec(groups)?.[1] ?? '/'; group !== '/'; ) {
+  for (let group = v1 ?? /^0::(\/.*)$/m.exec(groups)?.[1] ?? '/'; group !== '/';) {
     group = dirname(group)
     for (const file of files) limits.push(Number(textOf(join(mount, group, file))))
   }

@@ -17,14 +17,7 @@ import type { Split } from '../wire/split.ts'
  * `restarted`: it could take over only by a recovery (RG2).
  */
 export type Obstacle =
-  | 'barred'
-  | 'no-failover'
-  | 'revoked'
-  | 'expired'
-  | 'log-incomplete'
-  | 'restarted'
-  | 'no-session'
-  | 'unelectable'
+  'barred' | 'no-failover' | 'revoked' | 'expired' | 'log-incomplete' | 'restarted' | 'no-session' | 'unelectable'
 
 /** What a connection to the API of a silent node has shown. `starts`: it was refused, and the node's host shows its process. */
 export type Silence = 'refused' | 'hangs' | 'unreachable' | 'starts'

@@ -14,8 +14,7 @@ import { STATEMENT_TYPES, type StatementKind, type StatementPayloads } from '../
 export const STATEMENT_ALGORITHM = 'Ed25519'
 
 export type VerifiedStatement<Kind extends StatementKind> =
-  | { readonly ok: true; readonly payload: StatementPayloads[Kind] }
-  | Failure
+  { readonly ok: true; readonly payload: StatementPayloads[Kind] } | Failure
 
 /** Signs with an Ed25519 key in memory or through an external command. Resolves with the 64 bytes of the signature. */
 export type SignBytes = (message: Uint8Array) => Promise<Uint8Array>
@@ -91,8 +90,7 @@ async function signedBy(key: CryptoKey, jws: string): Promise<boolean> {
 }
 
 export type PeekedStatement<Kind extends StatementKind> =
-  | { readonly ok: true; readonly payload: StatementPayloads[Kind]; readonly signature: Uint8Array }
-  | Failure
+  { readonly ok: true; readonly payload: StatementPayloads[Kind]; readonly signature: Uint8Array } | Failure
 
 /**
  * Reads a statement WITHOUT verifying it: for logs, and to find the key to verify it with. Checks everything but the

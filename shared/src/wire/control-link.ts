@@ -8,9 +8,7 @@ import type { FromAuthority } from './control.ts'
 
 /** Requests with an answer. Signed statements are sent unchanged, so every path carries the same bytes. */
 export type ControlRequest =
-  | { readonly t: 'claim'; readonly claim: Jws }
-  | { readonly t: 'reshape'; readonly reshape: Jws }
-  | UnsignedRequest
+  { readonly t: 'claim'; readonly claim: Jws } | { readonly t: 'reshape'; readonly reshape: Jws } | UnsignedRequest
 
 /** Messages without an answer, or answered only by an event. */
 export type ControlNotice = Extract<

@@ -48,15 +48,7 @@ export interface MissingLink {
  * `stopped` (this node stops).
  */
 export type LinkCloseReason =
-  | 'lost'
-  | 'silent'
-  | 'closed'
-  | 'replaced'
-  | 'terminated'
-  | 'queue-full'
-  | 'protocol'
-  | 'removed'
-  | 'stopped'
+  'lost' | 'silent' | 'closed' | 'replaced' | 'terminated' | 'queue-full' | 'protocol' | 'removed' | 'stopped'
 
 /** Why a link was refused. The code is also sent to the other side, so that both logs show it. */
 export const PEER_REFUSALS = [

@@ -56,7 +56,7 @@ function follow(nodes: readonly string[], from: number) {
       await reaches(to)
       const chain: typeof seen = []
       const witness = network.client([WITNESS])
-      for (let next: number | null = from; next !== null; ) {
+      for (let next: number | null = from; next !== null;) {
         const page = await witness.blocks({ from: next, to })
         chain.push(...page.blocks.map(({ height, hash }) => ({ height, hash })))
         next = page.next

@@ -245,7 +245,7 @@ function startGate() {
     now = { ...ask, state: fromJson(ask.state) }
     let signs = false
     const work = gate.answer(requestOf(ask.epoch, ask.height))
-    for (let next = work.next(); next.done !== true; ) {
+    for (let next = work.next(); next.done !== true;) {
       const task = next.value
       if (task.kind === 'signedBefore') {
         const { last } = now.state

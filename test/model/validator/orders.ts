@@ -94,7 +94,7 @@ function startGate() {
     let signs = false
     const place = { height: ask.block + 1, round: 1, step: 'prevote' } as const
     const work = gate.answer({ ...place, content: 'own' as Hash, block: null, date: NOT_SIGNED_HERE.date })
-    for (let next = work.next(); next.done !== true; ) {
+    for (let next = work.next(); next.done !== true;) {
       const [task, { last }] = [next.value, now.state]
       if (task.kind === 'deleteOrder') now = { ...now, order: null }
       if (task.kind === 'signedBefore' && (last === null || comparePlaces(task.place, last) > 0))

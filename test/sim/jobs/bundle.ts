@@ -32,7 +32,7 @@ export async function bundle(
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     sourcemap: 'inline',
     logLevel: 'error',
     plugins: patches.length === 0 ? [] : [planting(patches, applied)],

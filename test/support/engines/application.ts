@@ -52,7 +52,7 @@ export class TestApplication {
       socket.on('error', () => undefined)
       socket.on('data', (part) => {
         received = Buffer.concat([received, part])
-        for (let frame = firstFrame(received, MESSAGE_BYTES); frame !== null; ) {
+        for (let frame = firstFrame(received, MESSAGE_BYTES); frame !== null;) {
           received = received.subarray(frame.end)
           const message = new Message(frame.message)
           answered = answered.then(async () => {

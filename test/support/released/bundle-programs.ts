@@ -47,7 +47,7 @@ async function bundled(contents: string, plugin: Plugin): Promise<Uint8Array> {
     write: false,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     plugins: [plugin],
     packages: 'external',
     alias: { '@baton/shared': join(ROOT, 'shared/src') },

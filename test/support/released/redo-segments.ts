@@ -14,7 +14,7 @@ export interface RedoSegment {
 export function redoSegments(tables: DatabaseSync, folder: string): RedoSegment[] {
   const files = readRedoFiles(folder)
   const segments: RedoSegment[] = []
-  for (let salt: Salt | null = saltOf(tables); salt !== null; ) {
+  for (let salt: Salt | null = saltOf(tables); salt !== null;) {
     const { rows, next } = recordsOf(files[fileOf(salt)]!, salt)
     const transactions = rows.flatMap((row) => [...writesIn(row)]).filter((write) => write.kind === 'transaction')
     segments.push({ file: REDO_FILES[fileOf(salt)]!, transactions })

@@ -4,7 +4,7 @@ import { signEd25519, verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import type { SignedMessage } from '@baton/shared/base/crypto/signing'
 import { pointProblem, signatureProblem } from '@baton/shared/base/crypto/strict-ed25519'
 import type { PublicKey } from '@baton/shared/base/ids'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import vectors from '../../golden/ed25519.json' with { type: 'json' }

@@ -20,7 +20,7 @@ const FAULTS = {
     } catch {}
   },
   small(n) {
-    for (const all = []; all.length < n; ) all.push({ at: all.length })
+    for (const all = []; all.length < n;) all.push({ at: all.length })
   },
   dated(n, { time }) {
     while (new Date(time).getUTCFullYear() < n);

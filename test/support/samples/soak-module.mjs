@@ -8,7 +8,7 @@ const BUGS = {
   pattern: () => /^(a+)+$/.test(`${'a'.repeat(60)}!`),
   recursion: () => deep(0),
   memory() {
-    for (const all = []; ; ) all.push({ at: all.length })
+    for (const all = []; ;) all.push({ at: all.length })
   },
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ROUTES } from '../../../node-runtime/src/api/route-table.ts'
 import { createRoutes } from '../../../node-runtime/src/api/routes.ts'

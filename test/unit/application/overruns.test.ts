@@ -123,7 +123,7 @@ test.each([1, 2, 9])('[LE55] pages of %i rows give the rows from before the last
   ] as const
   const read = async (after: number) => rows.filter(([key]) => key > after).slice(0, size)
   const all: (readonly [number, unknown])[] = []
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const page = (await undonePage<number>(changes, all.at(-1)?.[0] ?? -1, read))!
     more = page.length > 0
     all.push(...page)

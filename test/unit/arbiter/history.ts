@@ -2,7 +2,7 @@
 
 import { formatToken, type NodeId } from '@baton/shared/base/ids'
 import type { Accepted, Seat } from '@baton/shared/core/mastership/arbiter/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import { D } from '../registry/fixture.ts'
 import { A, type ArbiterNodes, B, C, foundedNodes, is, pass, readProof } from './fixture.ts'

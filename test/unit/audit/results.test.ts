@@ -1,7 +1,7 @@
 import type { ClusterId, Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { AuditState, Reporter, ResultEntry } from '@baton/shared/core/mastership/audit/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { AuditUnderTest, by, CLUSTERS, entry, heard } from './fixture.ts'

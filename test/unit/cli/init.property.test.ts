@@ -2,7 +2,7 @@
 import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { networkInit } from '../../../node-runtime/src/cli/create/network-init.ts'
 import { cometbftInit } from '../../../node-runtime/src/cli/run/cometbft-init.ts'

@@ -1,7 +1,7 @@
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseAction, readActions } from '../../../node-runtime/src/client/action.ts'
 import { signActions } from '../../../node-runtime/src/client/sign.ts'

@@ -2,7 +2,7 @@
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { readActions } from '../../../node-runtime/src/client/action.ts'
 import * as library from '../../../node-runtime/src/client/index.ts'

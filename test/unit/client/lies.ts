@@ -1,6 +1,6 @@
 /** The lies that a node tells a client library, and the check that each call returns the truth or fails. Both libraries get the same ones. */
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { BUYER, HEIR, type Json, MINTER, type ProvingNode, SELLER, type sellInvoice } from './proving-node.ts'

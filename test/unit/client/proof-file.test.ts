@@ -2,7 +2,7 @@
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { gapsIn } from '../../../node-runtime/src/cli/chain/proving.ts'
 import { type Subject, verifyProofFile } from '../../../node-runtime/src/client/index.ts'

@@ -1,7 +1,7 @@
 import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import type { PublicKey } from '@baton/shared/base/ids'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readActions } from '../../../node-runtime/src/client/action.ts'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,6 +1,6 @@
 import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 

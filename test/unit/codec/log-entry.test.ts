@@ -5,7 +5,7 @@ import { decodeContent, encodeContent } from '@baton/shared/formats/log/content-
 import { ENTRY_KINDS, isIntactEntry, logEntryHash } from '@baton/shared/formats/log/entry-codec'
 import type { EntryContent } from '@baton/shared/formats/log/entry-content'
 import type { LogEntry } from '@baton/shared/formats/log/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'

@@ -2,7 +2,7 @@
 import { decodeAny, decodeCanonical, encodeAny, encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { decodePlain, encodePlain } from '@baton/shared/base/codec/plain-cbor'
 import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'

@@ -84,7 +84,7 @@ export class SimulatedNetwork {
   }
 
   #settle(): void {
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false
       for (const cluster of this.honest) {
         if (cluster.valuesAsked.length === 0 && !cluster.waitsForDisk) continue

@@ -2,7 +2,7 @@
 import { diagnose } from '@baton/shared/insight/diagnosis'
 import { splitOf } from '@baton/shared/insight/split'
 import { act } from '@baton/shared/insight/steps'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { overviewOf } from './overviews.ts'

@@ -1,5 +1,5 @@
 import { atStake, isConsented, type Span } from '@baton/shared/core/chain/retention/inventory'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'

@@ -7,7 +7,7 @@ import {
   toHex,
   toUtf8,
 } from '@baton/shared/base/crypto/bytes'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 

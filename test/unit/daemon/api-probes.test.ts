@@ -48,7 +48,7 @@ async function cutOff(role: 'leading' | 'following', relay?: string) {
   })
   const unserved = probeApis(node, async (address) => (address === 'own:1' ? !way.hangs : !way.isCut))
   async function after(seconds: number) {
-    for (const end = way.now + 1_000 * seconds; way.now < end; ) {
+    for (const end = way.now + 1_000 * seconds; way.now < end;) {
       way.now += way.isCut ? 4_000 : 2_000
       await job.mock.calls[0]![1]()
     }

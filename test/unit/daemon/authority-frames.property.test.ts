@@ -13,7 +13,7 @@ import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control'
 import type { ControlLink, ControlReply } from '@baton/shared/wire/control-link'
 import { fromAuthoritySchema, parseFromAuthority } from '@baton/shared/wire/control-schemas'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
 import {

@@ -1,7 +1,7 @@
 import type { Hash, NodeId } from '@baton/shared/base/ids'
 import type { Hello } from '@baton/shared/formats/peer-messages'
 import { decodePeer } from '@baton/shared/wire/peer-codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Greetings } from '../../../node-runtime/src/daemon/links/greetings.ts'
 import type { LoggedRefusal } from '../../../node-runtime/src/daemon/links/refusal-log.ts'

@@ -1,7 +1,7 @@
 import { setImmediate as yielded } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Overview } from '@baton/shared/insight/overview'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { wishOf } from '../../../node-runtime/src/cli/operate/drill-wish.ts'
 import { type Arbiters, announce } from '../../../node-runtime/src/operator/drill/announce.ts'

@@ -1,7 +1,7 @@
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Evidence } from '../../../node-runtime/src/operator/drill/format.ts'
 import { en } from '../../../node-runtime/src/operator/drill/report/en.ts'

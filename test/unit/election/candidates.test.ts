@@ -1,6 +1,6 @@
 import type { LogIndex, NodeId, SiteId, Version } from '@baton/shared/base/ids'
 import { type Candidate, successors } from '@baton/shared/core/mastership/succession'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, SUSPECT_AFTER, viewOf } from './lone-node.ts'

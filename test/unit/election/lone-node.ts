@@ -185,7 +185,7 @@ export class LoneNode {
 
   /** Lets time pass with a tick every heartbeat. `each` runs before every tick. */
   pass(ms: number, each: () => void = () => {}): this {
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       this.now = Math.min(end, this.now + HEARTBEAT)
       each()
       this.feed({ kind: 'timer', name: 'tick' })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { OrderedDispatch } from '../../../node-runtime/src/ledger-tools/input/ordered-dispatch.ts'
 import { seedOr } from '../../checks/seed.ts'

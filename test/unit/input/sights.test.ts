@@ -1,6 +1,6 @@
 /** Baton signs what a person sees of a workbook, or says why it may not. */
 import { formatAccount } from '@baton/shared/base/codec/account'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { format } from 'numfmt'
 import { describe, expect, test } from 'vitest'
 import type { InputOptions } from '../../../node-runtime/src/ledger-tools/input/lines.ts'

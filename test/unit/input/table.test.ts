@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { LIMITS } from '@baton/shared/base/limits'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { readLines } from '../../../node-runtime/src/ledger-tools/input/lines.ts'
 import { CsvRows } from '../../../node-runtime/src/ledger-tools/input/table/csv-rows.ts'

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib'
 import { LIMITS } from '@baton/shared/base/limits'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { tableReader } from '../../support/tables/table-reader.ts'

@@ -7,7 +7,7 @@ import { blockTransaction, buildBlock, decodeBlock, decodeStoredBlock } from '@b
 import { certificateHash, decodeCertificate, encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import type { Receipt } from '@baton/shared/core/chain/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'

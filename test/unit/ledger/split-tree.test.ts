@@ -14,7 +14,7 @@ import {
   openedAt,
   stateRoot,
 } from '@baton/shared/core/chain/state/state-tree'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'

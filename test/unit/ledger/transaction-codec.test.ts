@@ -12,7 +12,7 @@ import {
   transactionSignBytes,
 } from '@baton/shared/core/chain/codec/transaction'
 import type { Action, Transaction } from '@baton/shared/core/chain/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'

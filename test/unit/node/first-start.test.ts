@@ -1,6 +1,6 @@
 /** A new network starts up, wherever its first messages are lost. What the registry has granted once is never granted again (RG2). */
 import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'

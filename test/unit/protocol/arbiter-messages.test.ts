@@ -11,7 +11,7 @@ import {
   writeSeat,
   writeValue,
 } from '@baton/shared/wire/arbiter/messages'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'

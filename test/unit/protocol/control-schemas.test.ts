@@ -17,7 +17,7 @@ import {
   type registryViewSchema,
   type toAuthoritySchema,
 } from '@baton/shared/wire/control-schemas'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import type { z } from 'zod'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,7 +1,7 @@
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Lane, Traffic } from '@baton/shared/formats/peer-messages'
 import { Flow } from '@baton/shared/wire/flow'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { Schedule } from '../../support/world/schedule.ts'

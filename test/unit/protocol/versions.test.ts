@@ -1,5 +1,5 @@
 import { agreedVersion, disagreement, WAY_TO_UPGRADE } from '@baton/shared/wire/versions'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 

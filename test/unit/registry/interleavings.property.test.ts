@@ -10,7 +10,7 @@ import {
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import type { Claim, ClaimEvidence } from '@baton/shared/formats/statements/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'

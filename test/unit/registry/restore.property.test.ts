@@ -1,7 +1,7 @@
 import type { NodeId, Version } from '@baton/shared/base/ids'
 import type { Registry, StoredGrant } from '@baton/shared/core/mastership/registry/types'
 import type { Reshape } from '@baton/shared/formats/statements/types'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'

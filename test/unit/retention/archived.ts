@@ -22,7 +22,7 @@ export function portsOf({ store }: SignedConsortium, folder: string, more: Parti
 /** Returns whether each file was written. */
 export async function archiveAll(ports: ArchiverPorts): Promise<readonly boolean[]> {
   const [archiver, written] = [new Archiver(ports), [] as boolean[]]
-  for (let next = 1; next < ports.reader.tip(); ) {
+  for (let next = 1; next < ports.reader.tip();) {
     const file = await archiver.archive(next as Height, true)
     if (file !== null) written.push(file.isWritten)
     next = (file?.to ?? next - 1) + 1

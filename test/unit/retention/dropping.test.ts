@@ -46,7 +46,7 @@ class Keeper extends Ledger {
 
   drop(terms: Partial<DropTerms>): this {
     const usual = { keepMs: null, excessBytes: 0, needed: Number.POSITIVE_INFINITY, transactions: 3 }
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       const step = finish(
         dropStep(sha256, this.store, { ...usual, heartbeatBlockMs: SECOND, chain: this.chain, ...terms }),
       )

@@ -36,7 +36,7 @@ function recovering(last: SignState['last'] = LAST, more: Partial<SignState> = {
   /** Asks for the height after this block, and returns the objection. */
   const ask = (height: number, more: Partial<SignedChain> = {}, whileReading = () => {}) => {
     const work = gate.answer({ height: height + 1 } as SignRequest)
-    for (let next = work.next(); next.done !== true; ) {
+    for (let next = work.next(); next.done !== true;) {
       const task = next.value
       if (task.kind === 'signedBefore') seen.recorded = task.place
       if (task.kind === 'readChain') whileReading()

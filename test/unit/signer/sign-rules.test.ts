@@ -2,7 +2,7 @@ import type { Epoch, Generation, Hash } from '@baton/shared/base/ids'
 import { afterLoss } from '@baton/shared/core/mastership/signer/sign-chains'
 import { NOTHING_SIGNED, type SignDecision, signRules } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { SignRequest, SignState, SignStep } from '@baton/shared/formats/log/sign-state'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 

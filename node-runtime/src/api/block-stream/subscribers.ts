@@ -92,7 +92,7 @@ export class Subscribers {
       if (event !== null) await write(event)
       this.#events.release(subscriber)
     }
-    for (let next = from; !subscriber.hasEnded; ) {
+    for (let next = from; !subscriber.hasEnded;) {
       if (next <= tip) {
         subscriber.isNearTip = tip - next < NEAR_TIP
         await sendBlock(next++ as Height)

@@ -41,7 +41,7 @@ export async function archivedReceipt(
 ): Promise<Receipt | null> {
   const { source } = await readArchive(options, genesis)
   // The index of an archive is not certified, so only the blocks can show that a transaction is missing.
-  for (let next = first as Height | null; next !== null; ) {
+  for (let next = first as Height | null; next !== null;) {
     const page = await source.blocks(next, until)
     const found = page.blocks.flatMap(({ transactions }) => transactions).find((one) => one.id === id)
     if (found !== undefined) return found.receipt

@@ -12,7 +12,7 @@ const READY_WITHIN_MS = 60_000
 
 /** Its pauses do not keep the process alive. */
 export async function announceReady(urls: readonly string[], stopped: AbortSignal): Promise<void> {
-  for (const end = performance.now() + READY_WITHIN_MS; performance.now() < end; ) {
+  for (const end = performance.now() + READY_WITHIN_MS; performance.now() < end;) {
     await sleep(POLL_MS, undefined, { ref: false })
     const isReady = !stopped.aborted && (await isHealthy(urls).catch(() => false))
     if (stopped.aborted) return

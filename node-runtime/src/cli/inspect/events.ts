@@ -27,7 +27,7 @@ export async function events(cluster: string, options: Options['events']): Promi
       if (follow !== true) return
       seen = newest.seen
     }
-    for (let wait = 0; ; ) {
+    for (let wait = 0; ;) {
       const page = await client.events(cluster, seen, wait)
       for (const event of page.filter(isWanted)) show(event, options)
       seen = page.at(-1)?.seq ?? seen
@@ -73,7 +73,7 @@ async function newestEvents(
 ): Promise<Newest> {
   let found: readonly ToldEvent[] = []
   let seen: number | null = null
-  for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null; ) {
+  for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null;) {
     const page = await client.eventsBefore(cluster, before)
     seen ??= Math.max(after, page.events.at(-1)?.seq ?? 0)
     found = [...page.events.filter((event) => event.seq > after && isWanted(event)), ...found]

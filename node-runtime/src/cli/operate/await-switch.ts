@@ -56,7 +56,7 @@ async function switched(client: AuthorityClient, cluster: string, before: Regist
 
 async function droppedWhy(client: AuthorityClient, cluster: string): Promise<string> {
   let why = 'see the event log of the cluster or the logs of its nodes'
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     // A node that answers in place of the control plane has no event log (MJ1).
     const page = await client.events(cluster, after).catch(() => [])
     for (const { event } of page) if (event.event === 'switchover-dropped') why = event.why

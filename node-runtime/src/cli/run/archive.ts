@@ -48,7 +48,7 @@ export async function archive(given: string, { out, json, ...options }: Options[
   const files: Archived[] = []
   try {
     mkdirSync(out, { recursive: true, mode: 0o750 })
-    for (let next = firstBlock(reader); next < reader.tip(); ) {
+    for (let next = firstBlock(reader); next < reader.tip();) {
       const file = await archiver.archive(next, true)
       if (file === null) continue
       files.push(file)

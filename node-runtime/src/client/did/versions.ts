@@ -47,7 +47,7 @@ export async function proveVersions(client: BatonClient, id: Identifier, options
   if (newest.version > VERSIONS_MAX)
     throw new DidError('invalidDidDocument', `${id.did} has more than ${VERSIONS_MAX} versions`)
   const written = [...first.versions]
-  for (let from = first.next; from !== null; ) {
+  for (let from = first.next; from !== null;) {
     const page = await client.provenHistory(id.record, { ...callOptionsIn(options), from })
     written.push(...page.versions)
     from = page.next

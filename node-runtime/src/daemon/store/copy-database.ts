@@ -55,7 +55,7 @@ export async function copyOpenDatabase(file: string, copy: string, progress: Cop
 async function copyPages(source: FollowedDatabase, due: DuePages, target: FileHandle, progress: CopyProgress) {
   const { pageBytes } = source
   let journalMax: number | null = null
-  for (let written = 0; ; ) {
+  for (let written = 0; ;) {
     const began = performance.now()
     while (!source.follow()) await sleep(FOLLOW_MS)
     const { pages, journalBytes } = source
@@ -85,7 +85,7 @@ function readBatch(source: FollowedDatabase, due: DuePages): readonly { first: n
 
 /** A full disk takes a part without an error. */
 async function writeAll(target: FileHandle, bytes: Buffer, position: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     done += (await target.write(bytes, done, bytes.length - done, position + done)).bytesWritten
   }
 }

@@ -31,10 +31,10 @@ export function rewriteJournal(database: string): void {
     const file = openSync(path, 'r+')
     try {
       const chunk = new Uint8Array(CHUNK_BYTES)
-      for (let at = 0; ; ) {
+      for (let at = 0; ;) {
         const length = readSync(file, chunk, 0, CHUNK_BYTES, at)
         if (length === 0) break
-        for (let done = 0; done < length; ) done += writeSync(file, chunk, done, length - done, at + done)
+        for (let done = 0; done < length;) done += writeSync(file, chunk, done, length - done, at + done)
         at += length
       }
       fsyncSync(file)

@@ -34,8 +34,7 @@ const MASTERSHIP = 'mastership/'
 
 /** A write that sets one value. */
 export type PromisedWrite =
-  | Exclude<PromiseWrite, { readonly kind: 'entry' | 'truncate' }>
-  | Extract<LedgerWrite, { readonly kind: 'compact' }>
+  Exclude<PromiseWrite, { readonly kind: 'entry' | 'truncate' }> | Extract<LedgerWrite, { readonly kind: 'compact' }>
 
 export function promiseOf(write: PromisedWrite): readonly [name: string, value: unknown] {
   const named = <Name extends keyof Promises>(name: Name, value: Promises[Name]) => [name, value] as const

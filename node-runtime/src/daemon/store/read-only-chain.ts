@@ -77,7 +77,7 @@ class FollowedStore {
 
   catchUp(): void {
     // If a flush has ended meanwhile, the node may have overwritten its segment before it was read.
-    for (let before: Salt | null = null; this.#files.length > 0; ) {
+    for (let before: Salt | null = null; this.#files.length > 0;) {
       this.#snapshot.release()
       this.#snapshot.hold()
       const salt = saltOf(this.#database)

@@ -244,7 +244,7 @@ export class RedoWriter {
     const sum = crc32(rest, crc32(head.subarray(HEAD_BYTES), crc32(head.subarray(0, SALT_BYTES))))
     head.writeUInt32BE(sum, SALT_BYTES + 4)
     // On a disk that is getting full, a call writes a part and succeeds. The next call fails.
-    for (let done = 0; done < head.length + rest.length; ) {
+    for (let done = 0; done < head.length + rest.length;) {
       const left = [head.subarray(done), rest.subarray(Math.max(0, done - head.length))]
       done += writevSync(this.#file, left, this.written + done)
     }

@@ -17,7 +17,7 @@ export function saltOf(database: DatabaseSync): Salt {
 function followRecords(database: DatabaseSync, files: RedoFiles) {
   const isReleased = redoMark(database) === 'released'
   const found = []
-  for (let salt = saltOf(database); ; ) {
+  for (let salt = saltOf(database); ;) {
     const index = isReleased ? 0 : fileOf(salt)
     const records = recordsOf(files[index] ?? Buffer.alloc(0), salt, isReleased)
     found.push({ ...records, name: REDO_FILES[index]! })

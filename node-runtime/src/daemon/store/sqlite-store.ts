@@ -185,7 +185,7 @@ function storeOver(
 }
 
 function* pagedEntries(store: NodeStore, base: LogIndex): Iterable<LogEntry> {
-  for (let last: LogIndex | undefined = base; last !== undefined; ) {
+  for (let last: LogIndex | undefined = base; last !== undefined;) {
     const page: readonly LogEntry[] = store.entries((last + 1) as LogIndex, LAST_INDEX, 2 ** 20)
     yield* page
     last = page.at(-1)?.index

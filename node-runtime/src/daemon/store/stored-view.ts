@@ -65,7 +65,7 @@ function over(below: StoredView, segment: Segment): StoredView {
 
 function statesBetween(below: StoredView, segment: Segment, after: string, end: string, limit: number) {
   const rows: (readonly [key: string, value: Uint8Array])[] = []
-  for (let from = after; ; ) {
+  for (let from = after; ;) {
     const page = below.statesBetween(from, end, limit)
     // The keys of the segment count only as far as the page reaches.
     const last = page.length < limit ? undefined : page.at(-1)?.[0]

@@ -41,8 +41,7 @@ export interface Sending {
 
 /** `isUnsure`: the transaction may be executed in spite of the error (API32). */
 type Outcome =
-  | { readonly receipt: Receipt }
-  | { readonly error: BatonError; readonly id?: string; readonly isUnsure?: boolean }
+  { readonly receipt: Receipt } | { readonly error: BatonError; readonly id?: string; readonly isUnsure?: boolean }
 
 /** For a node to reach the height of a refusal. */
 const BEHIND_MS = 30_000

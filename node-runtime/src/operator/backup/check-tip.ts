@@ -19,8 +19,7 @@ import { damage } from './damage.ts'
 
 /** `empty-block`: the last block has no transaction and the state of the one before, which its own header certifies. */
 export type StateProof =
-  | { readonly kind: 'next-header' | 'empty-block' | 'execution' }
-  | { readonly kind: 'none'; readonly why: string }
+  { readonly kind: 'next-header' | 'empty-block' | 'execution' } | { readonly kind: 'none'; readonly why: string }
 
 interface TipOptions extends ModuleSources {
   /** Has the modules. */

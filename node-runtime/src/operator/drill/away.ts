@@ -118,7 +118,7 @@ export async function hold(drill: Drill, masters: Masters): Promise<void> {
   }
   journal.note({ kind: 'holding', ms: plan.holdMs })
   const until = performance.now() + plan.holdMs
-  for (let wellAt = performance.now(); ; ) {
+  for (let wellAt = performance.now(); ;) {
     await sleep(Math.min(HOLD_LOOK_MS, Math.max(until - performance.now(), HOLD_LOOK_MS / 4)), undefined, { signal })
     const lines = await missingNow(access, faults)
     mayGoOn(drill)

@@ -55,7 +55,7 @@ async function recordOf(access: Access, journal: Journal, at: number): Promise<C
 
 async function eventsAfter(access: Access, cluster: string, last: number): Promise<ClusterRecord['events']> {
   const events = []
-  for (let seen = last; events.length < EVENTS_MAX; ) {
+  for (let seen = last; events.length < EVENTS_MAX;) {
     const page = await access.arbiter(cluster).events(cluster, seen)
     if (page.length === 0) break
     events.push(...page)

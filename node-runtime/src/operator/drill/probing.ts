@@ -40,7 +40,7 @@ export class Probing {
   }
 
   async #write(prober: Prober): Promise<void> {
-    for (let isLast = false; !isLast && !this.#ended.signal.aborted; ) {
+    for (let isLast = false; !isLast && !this.#ended.signal.aborted;) {
       await this.#pause()
       isLast = this.#isEnding
       if (!(await this.#probe(prober))) return

@@ -138,7 +138,7 @@ export class Hosts implements Fleet {
 
   /** An installation can outlast a turn, and the cluster may lose another node meanwhile. Returns why `process` can no longer stop. */
   async #keepTurn(node: string, process: string, ended: AbortSignal): Promise<string | null> {
-    for (let refusals = 0; await sleep(RENEW_TURN_MS, true, { signal: ended }).catch(() => false); ) {
+    for (let refusals = 0; await sleep(RENEW_TURN_MS, true, { signal: ended }).catch(() => false);) {
       const why = await this.#obstacleOf(node, process).catch(messageOf)
       refusals = why === null ? 0 : refusals + 1
       if (refusals === REFUSALS_MAX && !ended.aborted) return why

@@ -11,7 +11,7 @@ export function isOnShare(path: string, table = '/proc/self/mounts', links = 0):
   const mounts = [...readFileSync(table, 'utf8').matchAll(/^\S+ (\S+) (\S+)/gm)]
   const types = new Map(mounts.map(([, point, type]) => [point!.replaceAll('\\040', ' '), type]))
   const names = path.split('/').filter(Boolean)
-  for (let at = '/'; names.length > 0; ) {
+  for (let at = '/'; names.length > 0;) {
     at = join(at, names.shift()!)
     if (SHARES.test(types.get(at) ?? '')) return true
     if (links < LINKS_MAX && lstatSync(at, { throwIfNoEntry: false })?.isSymbolicLink())

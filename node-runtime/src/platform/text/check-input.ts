@@ -4,8 +4,7 @@ import type { z } from 'zod'
 
 /** `field` is a path such as `actions[2].writers.threshold`. */
 export type Checked<Value> =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly field: string; readonly why: string }
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly field: string; readonly why: string }
 
 const NAME_CHARACTERS = 64
 const TYPES: Readonly<Record<string, string>> = {

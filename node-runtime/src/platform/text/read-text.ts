@@ -22,7 +22,7 @@ function bytesOf(file: string): Buffer {
   try {
     const piece = Buffer.allocUnsafe(PIECE_BYTES)
     const pieces: Buffer[] = []
-    for (let bytes = 0; bytes <= READ_LIMITS.textFileBytes; ) {
+    for (let bytes = 0; bytes <= READ_LIMITS.textFileBytes;) {
       const length = readSync(descriptor, piece)
       if (length === 0) return Buffer.concat(pieces)
       pieces.push(Buffer.from(piece.subarray(0, length)))

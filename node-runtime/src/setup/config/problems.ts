@@ -7,8 +7,7 @@ import type { KnownKeys, PartialConfig } from './schema.ts'
 
 /** A value, or the coded error that says why there is none. */
 export type ConfigResult<Value> =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly error: BatonError }
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: BatonError }
 
 export interface Problem {
   readonly path: KeyPath

@@ -37,7 +37,7 @@ export function hasMoreValues(bytes: Uint8Array, limit: number): boolean {
 /** The values that `bytes` begin with, up to `most`. Other bytes than CBOR give some number too, and always the same one. */
 export function countValues(bytes: Uint8Array, most: number = bytes.length): number {
   let values = 0
-  for (let at = 0; at < bytes.length && values < most; ) {
+  for (let at = 0; at < bytes.length && values < most;) {
     values++
     const head = cborHead(bytes, at)
     if (head === null) break

@@ -45,7 +45,7 @@ export function* merkleTree(
     yield
   }
   const levels = [level]
-  for (let below = size; below > 1; ) {
+  for (let below = size; below > 1;) {
     level = level.slice()
     below = levelUp(hash, level, below)
     level = level.slice(0, below * SLOT_BYTES)

@@ -57,8 +57,7 @@ export interface ApplicationFailure {
 }
 export type CheckResult = { readonly ok: true } | ApplicationFailure
 export type ExecutionOutcome =
-  | { readonly ok: true; readonly writes: readonly StateWrite[]; readonly data?: unknown }
-  | ApplicationFailure
+  { readonly ok: true; readonly writes: readonly StateWrite[]; readonly data?: unknown } | ApplicationFailure
 
 /**
  * From version 4 of the rules on, `surcharge` is called after the execution if its work counts as more bytes than the transaction has. It gets the
@@ -98,8 +97,7 @@ export interface ApplicationEvent {
 }
 
 export type CallOutcome =
-  | (Extract<ExecutionOutcome, { ok: true }> & { readonly events?: readonly ApplicationEvent[] })
-  | ApplicationFailure
+  (Extract<ExecutionOutcome, { ok: true }> & { readonly events?: readonly ApplicationEvent[] }) | ApplicationFailure
 
 /** LE37: an action of the application's own, which a transaction names with `call`. */
 export interface OwnAction {

@@ -8,11 +8,7 @@ import type { ChainState } from './chain.ts'
 import type { TokenEntry } from './types.ts'
 
 export type ChainInvariant =
-  | 'tip-rises-by-one'
-  | 'time-never-falls'
-  | 'results-are-chained'
-  | 'tokens-never-fall'
-  | 'voters-follow-the-list'
+  'tip-rises-by-one' | 'time-never-falls' | 'results-are-chained' | 'tokens-never-fall' | 'voters-follow-the-list'
 
 /** Compares the chain before and after a block. Cheap enough to run after every block in production. */
 export function chainInvariants(before: ChainState, after: ChainState): readonly ChainInvariant[] {

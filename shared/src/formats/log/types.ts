@@ -7,15 +7,7 @@ import type { Hash, LogIndex, NodeId, Token, Version } from '../../base/ids.ts'
  * cluster's grant (NW1); `legacy` opens and closes a transferred log (RC3); `signature` is what was signed for a foreign engine (SG1).
  */
 export type EntryKind =
-  | 'barrier'
-  | 'body'
-  | 'proposal'
-  | 'vote'
-  | 'decided'
-  | 'token'
-  | 'legacy'
-  | 'polka'
-  | 'signature'
+  'barrier' | 'body' | 'proposal' | 'vote' | 'decided' | 'token' | 'legacy' | 'polka' | 'signature'
 
 export interface LogEntry {
   readonly index: LogIndex

@@ -94,7 +94,7 @@ export class Decisions {
     if (this.#line.includes(key)) return []
     const head = this.#line.at(-1)
     const news: Proposed[] = []
-    for (let at: string | null = key; at !== null && at !== head; ) {
+    for (let at: string | null = key; at !== null && at !== head;) {
       const proposed = this.#proposed.get(at)
       if (proposed === undefined || this.#line.includes(at)) {
         this.#breach(`the decision under ${key} builds on ${at}, although ${head} was decided`)

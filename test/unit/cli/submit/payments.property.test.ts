@@ -1,7 +1,7 @@
 /** A clerk does everything to a file of payments, and the network and the host fail at any moment. Nobody confirms a repeat. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { BatonError } from '@baton/shared/base/errors'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'

@@ -11,7 +11,7 @@ import type { EdgeAsk } from '@baton/shared/core/mastership/registry/node-reques
 import { readArbiterMessage } from '@baton/shared/wire/arbiter/messages'
 import type { FromAuthority } from '@baton/shared/wire/control'
 import { parseFromAuthority, parseToAuthority } from '@baton/shared/wire/control-schemas'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'

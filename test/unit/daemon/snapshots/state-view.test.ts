@@ -53,7 +53,7 @@ test('[LM4] a reader that takes its time gets the state of one height, and the j
     longest = Math.max(longest, journalBytes())
     return journalBytes() < longest
   })
-  for (let last = ''; last !== entries.at(-1)![0]; ) {
+  for (let last = ''; last !== entries.at(-1)![0];) {
     last = entries.at(-1)![0]
     entries.push(...readEntries((await view.page('entries', last))!, last))
   }

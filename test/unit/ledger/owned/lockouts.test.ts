@@ -8,7 +8,7 @@ import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transact
 import type { Receipt } from '@baton/shared/core/chain/types'
 import { readCountersigned, readSignature } from '@baton/shared/core/ledger/owned/countersignatures'
 import { readProposal } from '@baton/shared/core/ledger/owned/proposals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../../checks/seed.ts'
 import { ALICE, BOB, C1, C2, CAROL, OWNER1, OWNER2, OWNER3, OWNERS, Scene } from './scene.ts'

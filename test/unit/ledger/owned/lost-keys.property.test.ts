@@ -5,7 +5,7 @@ import type { Party, PlainAction } from '@baton/shared/core/chain/transactions/a
 import { balanceKey, readBalance } from '@baton/shared/core/ledger/owned/assets'
 import { readGuarded } from '@baton/shared/core/ledger/owned/guardians'
 import { readOwnedRecord } from '@baton/shared/core/ledger/owned/owned-records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../../checks/seed.ts'
 import { stateInvariants } from '../../../support/ledger-invariants.ts'

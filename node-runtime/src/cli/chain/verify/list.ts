@@ -61,7 +61,7 @@ function* inFolder(folder: string, { from }: Span): Generator<Listed> {
 async function* inArchive(path: string, wanted: Span, genesisFile: string): AsyncGenerator<Listed> {
   const { folder, trust } = await openArchive(path, loadGenesis(genesisFile))
   for (const { from, to } of atStake(wanted, atStake(wanted, folder.files))) {
-    for (let next = from; next <= to; ) {
+    for (let next = from; next <= to;) {
       for (const { block, receipts } of await folder.blocksFrom(next as Height, trust)) {
         yield { block, receiptOf: (_, at) => receipts[at] }
         next += 1

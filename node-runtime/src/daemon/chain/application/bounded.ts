@@ -321,7 +321,7 @@ function withStackMargin<Result>(run: () => Result): Result {
 }
 
 function slice<Result>(steps: LongWork<Result>) {
-  for (const end = performance.now() + LIMITS.blockSliceMs; ; ) {
+  for (const end = performance.now() + LIMITS.blockSliceMs; ;) {
     const next = steps.next()
     if (next.done === true || performance.now() >= end) return next
   }

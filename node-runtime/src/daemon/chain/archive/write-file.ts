@@ -98,7 +98,7 @@ function required<Part>(height: Height, part: Part | null): Part {
 
 /** Other work of this thread runs in between. */
 export async function inSlices<Result>(steps: LongWork<Result>): Promise<Result> {
-  for (let until = performance.now() + SLICE_MS; ; ) {
+  for (let until = performance.now() + SLICE_MS; ;) {
     const step = steps.next()
     if (step.done) return step.value
     if (performance.now() < until) continue

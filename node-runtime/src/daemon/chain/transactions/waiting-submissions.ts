@@ -6,8 +6,7 @@ import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Submitted } from '../../../api/node-service.ts'
 
 export type Outcome =
-  | { readonly ok: true; readonly submitted: Submitted }
-  | { readonly ok: false; readonly error: BatonError }
+  { readonly ok: true; readonly submitted: Submitted } | { readonly ok: false; readonly error: BatonError }
 
 export interface Client {
   /** Its own copy: another client may have sent the same transaction with another signature. */

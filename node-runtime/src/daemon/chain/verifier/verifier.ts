@@ -78,7 +78,7 @@ export function ed25519Verifier(
   /** The next jobs for the pool. Keys are parsed only now: parsing a thousand new ones at once would block this thread for a tenth of a second. */
   function next(room: number): readonly (readonly [Job, Admitted])[] {
     const batch: (readonly [Job, Admitted])[] = []
-    for (let refused = 0; batch.length < room && refused < REFUSED_AT_ONCE; ) {
+    for (let refused = 0; batch.length < room && refused < REFUSED_AT_ONCE;) {
       const job = urgent.take() ?? waiting.take()
       if (job === undefined) break
       if (job.call.isWanted?.(job.at) === false) {

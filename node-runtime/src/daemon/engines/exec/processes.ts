@@ -53,7 +53,7 @@ async function membersOf({ mark, leader }: Family, sessions: Set<number>): Promi
     if ((await environmentOf(pid)).some((variable) => variable.startsWith(`${MARK}=${mark}`))) sessions.add(session)
   }
   const members = new Set<number>()
-  for (let before = -1; before < members.size; ) {
+  for (let before = -1; before < members.size;) {
     before = members.size
     for (const { pid, parent, session } of all) {
       if (!sessions.has(session) && !members.has(parent)) continue

@@ -9,8 +9,7 @@ export function formatRange({ min, max }: ProtocolRange): string {
 }
 
 export type AgreedProtocol =
-  | { readonly ok: true; readonly protocol: number }
-  | { readonly ok: false; readonly why: string }
+  { readonly ok: true; readonly protocol: number } | { readonly ok: false; readonly why: string }
 
 /** @param who name of the other side, for the reason */
 export function agreeOn(ours: ProtocolRange, headers: IncomingHttpHeaders, who: string): AgreedProtocol {

@@ -54,7 +54,7 @@ export class Timeline {
 
   /** Calls `add` for each slot with the part of this time that lies in it. */
   spread(from: number, to: number, now: number, add: (slot: Slot, ms: number) => void): void {
-    for (let at = Math.max(from, this.#firstFrom(now)); at < to; ) {
+    for (let at = Math.max(from, this.#firstFrom(now)); at < to;) {
       const end = Math.min(to, at - (at % this.slotMs) + this.slotMs)
       add(this.slotAt(at, now)!, end - at)
       at = end

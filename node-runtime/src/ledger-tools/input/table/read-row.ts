@@ -29,7 +29,7 @@ export function readRow(
 ): Found | null {
   const cells: string[] = []
   const limit = isOneLine ? firstLineEnd(text, from) : text.length
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const { value, end, isWrong } = readCell(text, at, separator, limit)
     if (!last && mayGoOn(text, end)) return null
     if (isWrong) {
@@ -62,7 +62,7 @@ function readCell(text: string, from: number, separator: string, limit: number):
     return { value: text.slice(from, end), end, isWrong: false }
   }
   let value = ''
-  for (let at = start + 1; ; ) {
+  for (let at = start + 1; ;) {
     const quote = text.indexOf('"', at)
     if (quote < 0 || quote > limit) return { value: '', end: limit, isWrong: true }
     value += text.slice(at, quote)

@@ -41,7 +41,7 @@ export class VotesSeen {
     const { signal } = this.#stopped
     const { homes } = this.#chain
     const appeared = new Map<number, number>()
-    for (let asked = 0, silent = 0; !signal.aborted; ) {
+    for (let asked = 0, silent = 0; !signal.aborted;) {
       const { name } = homes[asked % homes.length]!
       const height = await this.#chain.height(name, SILENT_MS * (1 + silent)).catch(() => null)
       silent = height === null ? silent + 1 : 0

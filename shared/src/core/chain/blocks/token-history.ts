@@ -33,7 +33,7 @@ function rowWrite(credentials: readonly Credential[], height: Height, before: He
 
 /** The rows from the one of height `last` down. */
 export function* rowsFrom(reader: Reader, last: Height): Iterable<ReturnType<typeof readRow> & { height: Height }> {
-  for (let height = last; height > 0; ) {
+  for (let height = last; height > 0;) {
     const row = storedField(reader.stateValue(historyKey(height)), readRow)
     if (row === null || row.before >= height) return
     yield { ...row, height }

@@ -49,7 +49,7 @@ export function* loggedDecisions(log: ReadableLog, hash: HashFunction, from: num
 /** A binary search, because such a log is never compacted. */
 export function lastDecisionBelow(log: ReadableLog, height: number): ReturnType<typeof decisionIn> {
   let found: ReturnType<typeof decisionIn> = null
-  for (let [low, high] = [log.base, log.last]; low < high; ) {
+  for (let [low, high] = [log.base, log.last]; low < high;) {
     const middle = Math.floor((low + high) / 2)
     let decision: ReturnType<typeof decisionIn> = null
     for (const entry of entriesAfter({ ...log, last: high }, middle)) {

@@ -39,8 +39,7 @@ export interface MovesSources {
 }
 
 export type MoveStep =
-  | HomeStep
-  | { readonly kind: 'gives-way'; readonly to: NodeId; readonly why: string; readonly isRepeat: boolean }
+  HomeStep | { readonly kind: 'gives-way'; readonly to: NodeId; readonly why: string; readonly isRepeat: boolean }
 
 type HomeStep = { readonly home: SiteId } & (
   | { readonly kind: 'home-empty' }

@@ -79,7 +79,7 @@ export class RelaySession {
   }
 
   async #keepOpen(): Promise<void> {
-    for (let failures = 1; !this.#stop.signal.aborted; ) {
+    for (let failures = 1; !this.#stop.signal.aborted;) {
       const began = performance.now()
       const why = await this.#request(openSession).then(
         ({ webSocket, socket }) => this.#hold(webSocket, socket),

@@ -8,8 +8,7 @@ import { t } from '../text/language.ts'
 import { texts } from './texts.ts'
 
 export type Verified =
-  | { readonly members: MemberList; readonly isOwnGenesis: boolean }
-  | { readonly members: null; readonly why: string }
+  { readonly members: MemberList; readonly isOwnGenesis: boolean } | { readonly members: null; readonly why: string }
 
 interface Props {
   readonly verified: Verified | null

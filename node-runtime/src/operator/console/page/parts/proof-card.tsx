@@ -11,8 +11,7 @@ import { saveText } from './save.ts'
 const GENESIS_BYTES_MAX = 1024 * 1024
 
 export type Checked =
-  | { readonly proven: Proven; readonly isOwnGenesis: boolean }
-  | { readonly proven: null; readonly why: string }
+  { readonly proven: Proven; readonly isOwnGenesis: boolean } | { readonly proven: null; readonly why: string }
 
 interface ProofProps {
   readonly subject: Subject

@@ -4,8 +4,7 @@ import { sha256 } from '../proof/sha256.ts'
 
 /** `whole`: from the first event on. `part`: without a gap. `single`: a filter has left gaps, across which nothing can be checked. */
 export type ChainVerdict =
-  | { readonly state: 'whole' | 'part' | 'single' }
-  | { readonly state: 'broken'; readonly seq: number }
+  { readonly state: 'whole' | 'part' | 'single' } | { readonly state: 'broken'; readonly seq: number }
 
 /** @param events newest first @param mayHaveGaps whether a filter was asked for */
 export function checkChain(events: readonly ChainedEvent[], mayHaveGaps: boolean): ChainVerdict {
