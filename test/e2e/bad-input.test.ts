@@ -227,7 +227,7 @@ describe('an authenticated peer that sends garbage', () => {
     try {
       for (const frame of [
         ...garbage(),
-        ...fc.sample(peerMessage, { seed: seedOr(20_260_731), numRuns: FRAMES }).map(encodePeer),
+        ...(await fc.sample(peerMessage, { seed: seedOr(20_260_731), numRuns: FRAMES })).map(encodePeer),
       ]) {
         impostor.broadcast(frame)
       }

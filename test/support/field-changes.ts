@@ -53,8 +53,8 @@ function othersOf(value: unknown): readonly unknown[] {
 }
 
 /** All of them in a long run, and otherwise so many. */
-export function someOf(changes: readonly FieldChange[], count: number): readonly FieldChange[] {
+export async function someOf(changes: readonly FieldChange[], count: number): Promise<readonly FieldChange[]> {
   if (LONG || changes.length <= count) return changes
   const some = fc.shuffledSubarray([...changes], { minLength: count, maxLength: count })
-  return fc.sample(some, { seed: seedOr(51), numRuns: 1 })[0]!
+  return (await fc.sample(some, { seed: seedOr(51), numRuns: 1 }))[0]!
 }

@@ -106,7 +106,7 @@ function parametersOf<Name extends RouteName>(name: Name, request: HonoRequest):
   }
   return {
     ...(path && single(path, (each) => request.param(each))),
-    ...(query && readParameters(query, request.queries())),
+    ...(query && readParameters(query, request.queries() as Record<string, string[]>)),
     ...(header && single(header, (each) => request.header(each))),
   } as Given<Name>
 }

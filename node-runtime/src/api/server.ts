@@ -174,7 +174,8 @@ export async function serveApi(
     ServerResponse: sayingStale(options.stale ?? (() => null)),
   }
   const tls = access?.secrets().tls ?? null
-  const server = tls === null ? http.createServer(limits, serve) : createTlsServer(limits, tls, serve)
+  const secured = tls === null ? null : createTlsServer(limits, tls, serve)
+  const server = secured ?? http.createServer(limits, serve)
   server.on('connection', (connection: Socket) => places.add(connection))
   // With TLS, a connection has a parser only after its handshake.
   server.on(tls === null ? 'connection' : 'secureConnection', (socket) =>
@@ -193,7 +194,7 @@ export async function serveApi(
     address: { host: address.host, port },
     accessChanged() {
       const secrets = access?.secrets()
-      if (secrets?.tls && 'setSecureContext' in server) server.setSecureContext(secrets.tls)
+      if (secrets?.tls) secured?.setSecureContext(secrets.tls)
       if (secrets?.authorities) takeAuthorities?.(secrets.authorities)
       admitted.endRefused(refusal)
     },

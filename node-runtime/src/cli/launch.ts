@@ -7,7 +7,7 @@ import { missingHeapOptions } from '../platform/program/heap-options.ts'
 import { ignoreSignals } from '../platform/program/signals.ts'
 import { enlargeThreadPool } from '../platform/program/thread-pool.ts'
 
-const NEEDED = 24
+const NEEDED = 26
 
 const major = Number(process.versions.node.split('.')[0])
 if (major < NEEDED) {

@@ -1,12 +1,12 @@
 /** Calls functions on another thread. Arguments and results are copied, except that an argument which is an `ArrayBuffer` moves there. */
 
 import { inspect } from 'node:util'
-import type { MessagePort } from 'node:worker_threads'
+import type { Worker } from 'node:worker_threads'
 import { BatonError } from '@baton/shared/base/errors'
 import { Pending } from './pending.ts'
 
 type Functions<Of> = { readonly [Name in keyof Of]: (...values: never[]) => Promise<unknown> }
-type Port = Pick<MessagePort, 'postMessage'> & {
+type Port = Pick<Worker, 'postMessage'> & {
   on(event: 'message', listener: (message: Call | Reply) => void): unknown
 }
 

@@ -89,7 +89,9 @@ test('[RT11, RT10] a restore from an older backup takes the later ones, and give
   // The command also refuses when a master already recovers, as after a run that was interrupted.
   const token = await tokenOf(network, 'c1', 'owner')
   const arbiter = new AuthorityClient({ url: network.authorityUrl, network: network.files.genesis.network, token })
-  await arbiter.operate('c1', 'allow-data-loss', { node: N1, why: 'a test' }).finally(() => arbiter.close())
+  await arbiter
+    .operate('c1', 'allow-data-loss', { node: N1, why: 'a test', dryRun: false })
+    .finally(() => arbiter.close())
   await network.master('c1', 2)
   expect(await refused(operate('recovery', 'continue', 'c1'), /archive may have later blocks/)).toBe(heights)
   await must(operate('recovery', 'continue', 'c1', '--give-up', heights))

@@ -138,7 +138,7 @@ test('[LM7] when the chain fills all disks, the nodes refuse transactions and ru
 
   await Promise.all(nodes.map((files) => restartWithRetention(files)))
   await client.submit(late.bytes, { retryForMs: SLOWLY.timeout })
-  await expect.poll(hasAll, SLOWLY).toBe(true)
+  await expect.poll(() => hasAll(), SLOWLY).toBe(true)
   for (let round = 0; round < 60; round++) await write()
   expect(count('fail-stop')).toBe(0)
 }, 180_000)
@@ -177,7 +177,7 @@ test('[LM7] a master whose disk another program fills writes from its reserve, a
   const empty = fill(nodes[0]!)
   await expect.poll(async () => (await own.status()).role, SLOWLY).not.toBe('master')
   await write()
-  await expect.poll(hasAll, SLOWLY).toBe(true)
+  await expect.poll(() => hasAll(), SLOWLY).toBe(true)
   expect([await state(), count('gives-way'), count('disk-stop')]).toEqual(['full', 1, 0])
   expect(reserveBytes()).toBeLessThan(DISK_BYTES / 8)
   await expect.poll(ready, SLOWLY).toEqual([503, 200, 200])
@@ -203,7 +203,7 @@ test('[LM7] while others write on, a node stops once before its reserve is used 
   await expect.poll(() => reserveOf(nodes[0]!), SLOWLY).toBeGreaterThan(disk / 16)
 
   await restartWithRetention(nodes[0]!)
-  await expect.poll(hasAll, SLOWLY).toBe(true)
+  await expect.poll(() => hasAll(), SLOWLY).toBe(true)
   await expect.poll(state, SLOWLY).not.toMatch(/full|stopped/)
   expect([count('fail-stop'), count('start-waits')]).toEqual([0, 0])
 }, 180_000)
@@ -218,7 +218,7 @@ test('[LM7] a node whose disk is full of an unfinished copy of a state deletes t
   appendFileSync(join(small.dataFolder, STATE_FILE), Buffer.alloc(bavail * bsize))
   await start(small)
   await write()
-  await expect.poll(hasAll, SLOWLY).toBe(true)
+  await expect.poll(() => hasAll(), SLOWLY).toBe(true)
   expect(count('waits-for-room')).toBe(0)
 }, 120_000)
 
@@ -234,6 +234,6 @@ test('[LM7] a node that catches up on a full disk stops before its reserve is us
   await expect.poll(() => count('waits-for-room'), SLOWLY).toBe(1)
   expect([await state(), count('start-waits')]).toEqual(['stopped', 0])
   empty()
-  await expect.poll(hasAll, SLOWLY).toBe(true)
+  await expect.poll(() => hasAll(), SLOWLY).toBe(true)
   expect(count('fail-stop')).toBe(0)
 }, 180_000)

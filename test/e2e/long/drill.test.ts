@@ -54,7 +54,7 @@ async function expectWhole(): Promise<void> {
 /** The control plane hears of a change a moment after the nodes. */
 async function ready(): Promise<void> {
   const dryRun = async () => (await host.type('baton drill c2 --token c2.token --dry-run').ended).output
-  await expect.poll(dryRun, { timeout: 60_000, interval: 1_000 }).toContain('could begin')
+  await expect.poll(() => dryRun(), { timeout: 60_000, interval: 1_000 }).toContain('could begin')
 }
 
 test('[DR7, DR1] the layout is checked as planned and as it runs, and a dry run changes nothing', TIMEOUT, async () => {
@@ -185,7 +185,7 @@ test(
     const standby = name === 'c4-n1' ? 'c4-n2' : 'c4-n1'
     await network.node(standby).kill()
     const dryRun = async (more = '') => (await host.type(`${OF_C2} --dry-run ${more}`).ended).output
-    await expect.poll(dryRun, { timeout: 60_000, interval: 1_000 }).toContain(`${standby} is down`)
+    await expect.poll(() => dryRun(), { timeout: 60_000, interval: 1_000 }).toContain(`${standby} is down`)
     expect((await host.type(`${OF_C2} --out weak`).ended).status).toBe(78)
     expect(await dryRun('--despite c4')).toContain('could begin')
   },

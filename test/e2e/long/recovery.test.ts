@@ -35,8 +35,9 @@ async function operatorOf(starting: E2eNetwork | Promise<E2eNetwork>) {
   const network = await starting
   onTestFinished(() => network.stop())
   onTestFailed(() => {
-    const events = network.files.nodes.flatMap(({ node }) => network.events(node).map((one) => ({ ...one, node })))
-    const lines = events.map(({ at, node, event, msg }) => `${new Date(at).toISOString()} ${node} ${event}: ${msg}`)
+    const lines = network.files.nodes.flatMap(({ node }) =>
+      network.events(node).map(({ at, event, msg }) => `${new Date(at).toISOString()} ${node} ${event}: ${msg}`),
+    )
     console.error(
       lines
         .filter((line) => !line.includes(' decided: '))

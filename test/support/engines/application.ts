@@ -50,7 +50,7 @@ export class TestApplication {
       let received = Buffer.alloc(0)
       let answered = Promise.resolve()
       socket.on('error', () => undefined)
-      socket.on('data', (part) => {
+      socket.on('data', (part: Buffer) => {
         received = Buffer.concat([received, part])
         for (let frame = firstFrame(received, MESSAGE_BYTES); frame !== null;) {
           received = received.subarray(frame.end)

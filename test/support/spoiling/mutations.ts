@@ -1,5 +1,6 @@
 /** Mutations of a valid message, described as data, so that fast-check can shrink any mutation that it finds. */
-import fc, { type Arbitrary } from 'fast-check'
+import type { Arbitrary } from 'fast-check'
+import * as fc from 'fast-check'
 
 const OPERATIONS = ['replace', 'remove', 'nudge', 'repeat', 'wrap'] as const
 

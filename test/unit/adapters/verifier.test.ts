@@ -72,7 +72,7 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
     const message = new Uint8Array([1, 2, 3])
     const good = signer.sign(message)
     const changes = fc.array(fc.tuple(fc.nat(63), fc.nat(255)), { maxLength: 2 })
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (bytes) => {
         const signature = bytes.reduce((changed, [at, value]) => changed.with(at, value), good)
         const one = { key: signer.publicKey, message, signature }

@@ -39,7 +39,7 @@ test.each(Object.keys(SAMPLES))(
       expect(judged(sound, route), sound).toBeOneOf([200, 503])
       const before = host.disk.tip
       const spoilt = fc.constantFrom('tree', 'body', 'path', 'method')
-      const property = fc.asyncProperty(spoilt, mutations, async (part, changes) => {
+      const property = fc.property(spoilt, mutations, async (part, changes) => {
         let [verb, { path }, body] = [method, sample, bodyOf(sample)]
         if (part === 'tree' && sample.type === 'application/json') {
           body = Buffer.from(JSON.stringify(mutateTree(sample.body, changes)) ?? '')
@@ -62,7 +62,7 @@ test.each(Object.keys(SAMPLES))(
 const isSaid = (noise: Uint8Array) => noise.some((byte) => byte !== 10 && byte !== 13)
 
 test('[API2] bytes that are not an HTTP request are refused with a code', async () => {
-  const property = fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 300 }).filter(isSaid), async (noise) => {
+  const property = fc.property(fc.uint8Array({ minLength: 1, maxLength: 300 }).filter(isSaid), async (noise) => {
     expect(judged(await exchange(Uint8Array.of(...noise, 13, 10, 13, 10)), 'noise')).toBeGreaterThanOrEqual(400)
   })
   await fc.assert(property, { seed: seedOr(1), numRuns: times(1_000, 40) })
@@ -83,7 +83,7 @@ test('[API2, API8] a request with corrupted bytes, or whose headers or body do n
   const samples = Object.entries(SAMPLES).flatMap(([route, all]) =>
     all.map((sample) => [route.split(' ')[0]!, sample] as const),
   )
-  const property = fc.asyncProperty(fc.constantFrom(...samples), mutations, async ([method, sample], changes) => {
+  const property = fc.property(fc.constantFrom(...samples), mutations, async ([method, sample], changes) => {
     const request = mutateBytes(requestBytes(method, sample.path, sample, bodyOf(sample)), changes)
     if (isSaid(request)) judged(await exchange(request, port), Buffer.from(request).toString('latin1'))
   })

@@ -9,8 +9,8 @@ test.each([
   ['five', FIVE],
 ])(
   '[MJ1] under loss, repetition, reordering, restarts, lost disks and old copies of them %s arbiter nodes decide one value per version',
-  (_, names) => {
-    fc.assert(
+  async (_, names) => {
+    await fc.assert(
       fc.property(fc.array(action, { minLength: 20, maxLength: 160, size: 'max' }), (actions) => {
         const history = new History(names)
         history.run(actions)

@@ -99,7 +99,7 @@ function tell(nodes: ArbiterNodes, each: Lie): void {
 test.each([
   ['three', THREE],
   ['five', FIVE],
-])('[MJ1, API2] no message of one of %s arbiter nodes ends another one, now or at its next start', (_, names) => {
+])('[MJ1, API2] no message of one of %s arbiter nodes ends another one, now or at its next start', async (_, names) => {
   const steps = fc.array(fc.oneof({ weight: 3, arbitrary: action }, { weight: 2, arbitrary: lie }), {
     minLength: 10,
     maxLength: 80,
@@ -118,7 +118,7 @@ test.each([
     for (const name of names) nodes.restart(name)
     nodes.advance(1_000)
   })
-  fc.assert(property, { seed: seedOr(1), numRuns: times(250, 30) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(250, 30) })
 })
 
 function historyOf(names: readonly (typeof A)[]) {

@@ -26,10 +26,10 @@ const action = fc.oneof(
   fc.record({ do: fc.constant('wait' as const), ms: fc.nat(200_000) }),
 )
 
-test('[NW4, NW5] in any order of reports, only one order is active, for a cluster at the threshold, and none when there are too many suspects', () => {
+test('[NW4, NW5] in any order of reports, only one order is active, for a cluster at the threshold, and none when there are too many suspects', async () => {
   let orders = 0
   let alerts = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 80 }), (actions) => {
       const audit = new AuditUnderTest(SEVEN)
       const given = new Set<string>()

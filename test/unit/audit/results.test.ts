@@ -96,12 +96,12 @@ test("[NW4] memory is limited per cluster: absurd heights displace only the clus
   expect(Math.min(...kept)).toBe(Math.max(...kept) - LIMITS.auditHeights + 1)
 })
 
-test('[NW4] any order of reports finds the same mismatches, and never a result that agrees', () => {
+test('[NW4] any order of reports finds the same mismatches, and never a result that agrees', async () => {
   const results = fc.array(fc.constantFrom('good', 'good', 'good', 'bad', 'worse', null), {
     minLength: 4,
     maxLength: 4,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(results, fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 }), (said, order) => {
       const reports = order.flatMap((i): [Reporter, ...ResultEntry[]][] => {
         const result = said[i]

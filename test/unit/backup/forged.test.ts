@@ -248,7 +248,7 @@ test.each(['running', 'stopped', 'idle'] as const)(
         apply: () => withEntries([key as string, value]),
       })),
     )
-    for (const change of [...someOf(ofRows, 10), ...someOf(ofEntries, 4)]) {
+    for (const change of [...(await someOf(ofRows, 10)), ...(await someOf(ofEntries, 4))]) {
       // The forger cannot store what breaks a constraint of a table.
       const folder = await forged(folders[name], change.apply()).catch(() => null)
       if (folder === null) continue

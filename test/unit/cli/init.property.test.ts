@@ -30,7 +30,7 @@ async function expectAccepted<Given>(
   const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
   onTestFinished(() => printed.mockRestore())
   let written = 0
-  const property = fc.asyncProperty(choices, async (given) => {
+  const property = fc.property(choices, async (given) => {
     const out = join(temporaryFolder(), 'out')
     const refusal = await init(given, out).catch((error: unknown) => error)
     if (refusal !== undefined) return void expect([refusal, existsSync(out)]).toEqual([expect.any(BatonError), false])

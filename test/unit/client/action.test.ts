@@ -39,9 +39,9 @@ describe('the value of a record', () => {
     expect(stored(`{"a":"${'ü'.repeat(20_000)}"}`)).toBe('refused: put.value: must have at most 32 KiB')
   })
 
-  test('[CLI6] the text of any object means the same as the object, however it was laid out', () => {
+  test('[CLI6] the text of any object means the same as the object, however it was laid out', async () => {
     const object = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ stringUnit: 'grapheme' }))
-    fc.assert(
+    await fc.assert(
       fc.property(object, fc.constantFrom(undefined, 2, '\t'), (value, indent) => {
         const text = stored(JSON.stringify(value, null, indent))
         expect(text).toBe(JSON.stringify(value))

@@ -80,7 +80,7 @@ describe('actions', () => {
     const name = fc.constantFrom('to', 'amount', 'asset', 'from', 'Amount', 'form')
     const value = fc.oneof(fc.jsonValue(), fc.integer(), fc.constantFrom(KEY, 'c1/eur'))
     await fc.assert(
-      fc.asyncProperty(name, value, async (field, given) => {
+      fc.property(name, value, async (field, given) => {
         // Only the library takes this for no asset.
         fc.pre(field !== 'asset' || given !== null)
         const line = JSON.stringify({ pay: { ...pay, [field]: given } })

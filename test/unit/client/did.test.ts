@@ -383,7 +383,7 @@ test('[DI5] its holder can change no field of a credential, with the old signatu
   const jwt = await did.issueCredential(client, SELLER, { issuer, number: 7 }, CLAIMS)
   const parts = { header: decodeProtectedHeader(jwt), payload: decodeJwt(jwt) }
   const encoded = (part: unknown) => Buffer.from(JSON.stringify(part ?? null)).toString('base64url')
-  for (const { name, apply } of someOf(fieldChanges(parts), 15)) {
+  for (const { name, apply } of await someOf(fieldChanges(parts), 15)) {
     const { header, payload } = apply()
     const signed = `${encoded(header)}.${encoded(payload)}`
     if (jwt.startsWith(signed)) continue

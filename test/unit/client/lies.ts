@@ -78,7 +78,7 @@ export async function lyingTo(library: Library, { liar }: ProvingNode, calls: re
         }
       }
       for (const [number, [asked, field]] of [...places.values()].entries()) {
-        const values = fc.sample(lies(all, asked, field), { seed: seedOr(51) + number, numRuns })
+        const values = await fc.sample(lies(all, asked, field), { seed: seedOr(51) + number, numRuns })
         for (const value of values) await expectTruthOrFailure(asked, field, value)
       }
     },
@@ -92,7 +92,7 @@ export async function lyingTo(library: Library, { liar }: ProvingNode, calls: re
           .chain((field) => fc.tuple(fc.constant(number), fc.constant(field), lies(all, asked, field)))
       })
       await fc.assert(
-        fc.asyncProperty(lie, ([number, field, value]) => expectTruthOrFailure(all[number]!, field, value)),
+        fc.property(lie, ([number, field, value]) => expectTruthOrFailure(all[number]!, field, value)),
         { seed: seedOr(51), numRuns, endOnFailure: true },
       )
     },

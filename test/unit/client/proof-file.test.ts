@@ -48,7 +48,7 @@ test('[API22] a file with one character changed, added or removed is refused', a
   const character = fc.oneof(fc.constantFrom('', ' ', '\t', '0', 'A'), fc.string({ minLength: 1, maxLength: 1 }))
   const change = fc.tuple(fc.nat(PROOFS.length - 1), fc.nat(), fc.nat(1), character)
   await fc.assert(
-    fc.asyncProperty(change, async ([number, place, removed, added]) => {
+    fc.property(change, async ([number, place, removed, added]) => {
       const { text } = PROOFS[number]!
       const at = place % text.length
       const changed = text.slice(0, at) + added + text.slice(at + removed)
@@ -87,7 +87,7 @@ test.each(PROOFS)(
   { timeout: 600_000 },
   async (proof) => {
     const { checksum: _, ...file } = JSON.parse(proof.text)
-    for (const { name, apply } of someOf(fieldChanges({ ...file, shows: {} }), 40)) {
+    for (const { name, apply } of await someOf(fieldChanges({ ...file, shows: {} }), 40)) {
       const { checksum: __, ...changed } = apply()
       const text = `${JSON.stringify({ ...changed, checksum: sha256(toUtf8(JSON.stringify(changed))) }, null, 2)}\n`
       const found = await verify(text).catch((error: unknown) => void expect(error, name).toMatchObject(NOT_PROVEN))

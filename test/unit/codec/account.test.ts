@@ -18,10 +18,10 @@ test('an account is read in its written form, in capitals, in groups, and as a p
   }
 })
 
-test('no account survives a wrong, missing, added or swapped character, or a cut', () => {
+test('no account survives a wrong, missing, added or swapped character, or a cut', async () => {
   const place = fc.integer({ min: 0, max: 62 })
   const character = fc.constantFrom(...'abcdefghijklmnopqrstuvwxyz0123456789')
-  fc.assert(
+  await fc.assert(
     fc.property(keys, place, character, (key, at, typed) => {
       const text = formatAccount(key)
       expect(parseAccount(text)).toEqual({ ok: true, value: key })

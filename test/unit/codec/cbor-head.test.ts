@@ -30,7 +30,7 @@ function valuesIn(value: unknown): number {
   return members.reduce((sum: number, member) => sum + valuesIn(member), 1)
 }
 
-test('[LE1] values are counted while an encoding is decoded, and one too many is refused', () => {
+test('[LE1] values are counted while an encoding is decoded, and one too many is refused', async () => {
   const property = fc.property(plain, (value) => {
     const bytes = encodeCanonical(value)
     const values = valuesIn(value)
@@ -39,7 +39,7 @@ test('[LE1] values are counted while an encoding is decoded, and one too many is
     expect(decodeCanonical(bytes, values)).toEqual({ ok: true, value })
     expect(decodeCanonical(bytes, values - 1)).toEqual({ ok: false, why: `more than ${values - 1} values` })
   })
-  fc.assert(property, { seed: seedOr(1), numRuns: 200 })
+  await fc.assert(property, { seed: seedOr(1), numRuns: 200 })
 })
 
 test('[LE1] decoding stops reading at the allowed number of values', () => {
@@ -56,7 +56,7 @@ test('[LE1] decoding stops reading at the allowed number of values', () => {
   expect(decoded).toMatchObject({ ok: false, why: `more than ${LIMITS.transactionValues} values` })
 })
 
-test('[API4] byte strings are read from an array exactly when the whole encoding is canonical', () => {
+test('[API4] byte strings are read from an array exactly when the whole encoding is canonical', async () => {
   const property = fc.property(
     fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 40 }),
     mutations,
@@ -72,5 +72,5 @@ test('[API4] byte strings are read from an array exactly when the whole encoding
       expect(members).toEqual(isList ? (decoded as { value: unknown }).value : null)
     },
   )
-  fc.assert(property, { seed: seedOr(1), numRuns: 500 })
+  await fc.assert(property, { seed: seedOr(1), numRuns: 500 })
 })

@@ -17,8 +17,8 @@ const value = fc.letrec((tie) => ({
   ),
 })).any
 
-test('every value can be decoded again', () => {
-  fc.assert(
+test('every value can be decoded again', async () => {
+  await fc.assert(
     fc.property(value, (sample) => {
       const decoded = decodeCanonical(encodeCanonical(sample))
       expect(decoded.ok && toHex(encodeCanonical(decoded.value))).toBe(toHex(encodeCanonical(sample)))

@@ -76,8 +76,8 @@ test('[GU3] the hash covers every field of an entry', () => {
   expect(isIntactEntry(sha256, { ...whole, body: Uint8Array.of(0) })).toBe(false)
 })
 
-test('[GU3] any bytes are either the only encoding of an entry, or refused', () => {
-  fc.assert(
+test('[GU3] any bytes are either the only encoding of an entry, or refused', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...ENTRY_KINDS), fc.uint8Array({ maxLength: 60 }), fc.nat(), (kind, bytes, at) => {
       const changed = encodeContent(CONTENTS[kind])
       for (const body of [bytes, changed.with(at % changed.length, bytes[0] ?? 0)]) {

@@ -51,9 +51,9 @@ test('[LE35] no text or number makes an entry of the state take the slow path', 
   expect(decodePlain(encodeAny(rare), 100)).toEqual(rare)
 })
 
-test('every value has the same encoding, or the same error, with and without the fast path', () => {
+test('every value has the same encoding, or the same error, with and without the fast path', async () => {
   const strange = fc.anything({ withBigInt: true, withTypedArray: true, withSparseArray: true, key: text })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(value, value, strange), (sample) => {
       expect(outcome(encodeCanonical, sample)).toBe(outcome(encodeAny, sample))
     }),
@@ -66,8 +66,8 @@ test('every value has the same encoding, or the same error, with and without the
   }
 })
 
-test('whole, changed and cut encodings give the same value or the same refusal with and without the fast path', () => {
-  fc.assert(
+test('whole, changed and cut encodings give the same value or the same refusal with and without the fast path', async () => {
+  await fc.assert(
     fc.property(value, fc.nat(), fc.nat(255), fc.nat(12), (sample, place, byte, values) => {
       const bytes = encodeAny(sample)
       const at = place % bytes.length

@@ -35,9 +35,9 @@ function run({ seed, clusters, byzantine, loss, events }: Case): SimulatedNetwor
 
 test('[NW3 GU7] agreement, validity and termination hold with lost and reordered messages, new masters and f Byzantine clusters', {
   timeout: 60_000,
-}, () => {
+}, async () => {
   const seen = { switches: 0, equivocations: 0, rounds: 0, decidedBefore: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(cases, (drawn) => {
       const network = run(drawn)
       seen.decidedBefore += network.decisions.size

@@ -25,7 +25,7 @@ const OTHER = [
 ]
 const OF_CLUSTER = [{}, { recovering: true }, { orders: [{ why: 'late' }] }, { source: 'member' }]
 
-test('[DG4] where a host shows why its node is out, the first remedy neither blames its links nor waits for its cluster', () => {
+test('[DG4] where a host shows why its node is out, the first remedy neither blames its links nor waits for its cluster', async () => {
   const property = fc.property(
     fc.constantFrom(...NODES),
     fc.constantFrom(...SHOWN),
@@ -43,5 +43,5 @@ test('[DG4] where a host shows why its node is out, the first remedy neither bla
       expect({ code, blamesLinks, waitsInVain }).toEqual({ code, blamesLinks: false, waitsInVain: false })
     },
   )
-  fc.assert(property, { seed: seedOr(7), numRuns: 300 })
+  await fc.assert(property, { seed: seedOr(7), numRuns: 300 })
 })

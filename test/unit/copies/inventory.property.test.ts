@@ -9,7 +9,7 @@ const HEIGHTS = Array.from({ length: 15 }, (_, height) => height)
 const span = fc.record({ from: fc.integer({ min: 1, max: 12 }), to: fc.option(fc.nat(12), { nil: Infinity }) })
 const heightsOf = (one: Span | null) => HEIGHTS.filter((height) => one && one.from <= height && height <= one.to)
 
-test('[RT10] exactly the heights without another copy are at stake, and a consent must name each', () => {
+test('[RT10] exactly the heights without another copy are at stake, and a consent must name each', async () => {
   const property = fc.property(span, fc.array(fc.option(span), { maxLength: 4 }), span, (going, staying, consent) => {
     const lost = heightsOf(going).filter((height) => !staying.flatMap(heightsOf).includes(height))
     const stake = atStake(going, staying)
@@ -18,5 +18,5 @@ test('[RT10] exactly the heights without another copy are at stake, and a consen
     expect(isConsented(stake, consent)).toBe(lost.every((height) => heightsOf(consent).includes(height)))
     expect(isConsented(stake, undefined)).toBe(lost.length === 0)
   })
-  fc.assert(property, { seed: seedOr(7), numRuns: times(20_000, 300) })
+  await fc.assert(property, { seed: seedOr(7), numRuns: times(20_000, 300) })
 })

@@ -14,8 +14,8 @@ import { seedOr } from '../../checks/seed.ts'
 const anyBytes = fc.uint8Array({ maxLength: 100 })
 
 describe('bytes as text', () => {
-  test('hex and base64url match those of Node, and can be decoded again', () => {
-    fc.assert(
+  test('hex and base64url match those of Node, and can be decoded again', async () => {
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         expect(toHex(bytes)).toBe(Buffer.from(bytes).toString('hex'))
         expect(toBase64Url(bytes)).toBe(Buffer.from(bytes).toString('base64url'))
@@ -26,8 +26,8 @@ describe('bytes as text', () => {
     )
   })
 
-  test('every value has exactly one text: an accepted text is encoded the same way again', () => {
-    fc.assert(
+  test('every value has exactly one text: an accepted text is encoded the same way again', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 20 }), fc.base64String({ maxLength: 20 }), (text, base64) => {
         for (const candidate of [text, base64, base64.replaceAll('=', '')]) {
           const read = fromBase64Url(candidate)

@@ -4,12 +4,12 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 
-test('the hash of several parts is the hash of their concatenation, short or long', () => {
+test('the hash of several parts is the hash of their concatenation, short or long', async () => {
   const part = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
     fc.nat(5_000).map((length) => new Uint8Array(length).fill(7)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 4 }), (parts) => {
       expect(sha256(...parts)).toBe(createHash('sha256').update(Buffer.concat(parts)).digest('hex'))
     }),

@@ -160,7 +160,7 @@ test.each(KINDS)(
   '[ID4] the frame %s of a lying authority: a corrupted one throws nothing, and is refused with a code',
   async (t) => {
     const place = fc.record({ node: fc.constantFrom('c1-n1', 'c1-n2', 'c1-n3'), deep: fc.boolean() })
-    const property = fc.asyncProperty(place, mutations, async ({ node, deep }, changes) => {
+    const property = fc.property(place, mutations, async ({ node, deep }, changes) => {
       const host = world.host(node)
       const sound = FRAMES[t](world.authorities.get(host.cluster)!.view()!)
       const text = deep
@@ -186,7 +186,7 @@ test.each(KINDS)(
 )
 
 test('[ID4] invalid messages from its authority stop no process of a cluster', async () => {
-  const frames = fc.sample(fc.tuple(fc.constantFrom(...KINDS), mutations), {
+  const frames = await fc.sample(fc.tuple(fc.constantFrom(...KINDS), mutations), {
     numRuns: times(3_000, 300),
     seed: seedOr(11),
   })

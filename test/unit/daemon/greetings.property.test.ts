@@ -51,7 +51,7 @@ test('[RG11] reports a node with a different genesis document, and its cluster',
   expect(refused).toMatchObject([{ event: 'other-genesis', source: C1C, why: expect.stringContaining(HASH_B) }])
 })
 
-test('[API3] a corrupted greeting changes only what is known of its sender, and only names and numbers are published', () => {
+test('[API3] a corrupted greeting changes only what is known of its sender, and only names and numbers are published', async () => {
   const { greetings, greet, refused } = opened()
   const last = new Map<NodeId, Hello>()
   const story = fc.record({
@@ -75,6 +75,6 @@ test('[API3] a corrupted greeting changes only what is known of its sender, and 
     const others = refused.splice(0).map(({ event, source }) => [event, source])
     expect(others).toEqual(decoded.message.genesis === HASH_A ? [] : [['other-genesis', from]])
   })
-  fc.assert(property, { seed: seedOr(1), numRuns: times(20_000, 2_000) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(20_000, 2_000) })
   expect(last.size).toBe(NODES.length)
 })

@@ -82,13 +82,13 @@ test('[LE32] an approval fills a block as the actions of its proposal do', () =>
   expect(nextBlock(mempool)).toHaveLength(1)
 })
 
-test('[LE32] each transaction gets into one block, and those of a key in their order', () => {
+test('[LE32] each transaction gets into one block, and those of a key in their order', async () => {
   const sent = fc.tuple(
     fc.constantFrom(STRANGER, ALICE, BOB, CAROL),
     fc.constantFrom(1, 300, 1_000),
     fc.constantFrom(100, 60_000),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.option(sent, { freq: 6 }), { maxLength: 60, size: 'max' }), (steps) => {
       const mempool = emptyMempool()
       const [added, taken]: [SignedTransaction[], SignedTransaction[]] = [[], []]

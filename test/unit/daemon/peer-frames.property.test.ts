@@ -114,7 +114,7 @@ test.each(TYPES)(
       sample: fc.nat(),
       deep: fc.boolean(),
     })
-    const property = fc.asyncProperty(place, mutations, async ({ host: name, from, sample, deep }, changes) => {
+    const property = fc.property(place, mutations, async ({ host: name, from, sample, deep }, changes) => {
       const host = world.host(name)
       const sender = from === 'foreign' ? 'c2-n1' : host.cluster === 'c1' ? 'c1-n3' : 'c3-n2'
       const frame = spoiltFrame(samples[sample % samples.length]!, deep ? 'tree' : 'bytes', changes)
@@ -139,7 +139,10 @@ test.each(TYPES)(
 
 test('[NW1] a network that a lying node floods with corrupted frames keeps working and violates no invariant', async () => {
   const everything = [...heard.values()].flat()
-  const frames = fc.sample(fc.tuple(fc.nat(), fc.boolean(), mutations), { numRuns: times(4_000, 400), seed: seedOr(7) })
+  const frames = await fc.sample(fc.tuple(fc.nat(), fc.boolean(), mutations), {
+    numRuns: times(4_000, 400),
+    seed: seedOr(7),
+  })
   const targets = [...world.hosts.values()].filter(({ cluster }) => cluster !== 'c2')
   for (const [at, [pick, deep, changes]] of frames.entries()) {
     const host = targets[at % targets.length]!

@@ -148,7 +148,7 @@ test('[ID4, ID8] roster: a notice needs its owner’s signature, and an address 
     way: fc.oneof(frameWay, fc.constantFrom(...NOTICE_WAYS)),
     which: fc.nat(notices.length - 1),
   })
-  const property = fc.asyncProperty(story, mutations, async ({ from, way, which }, changes) => {
+  const property = fc.property(story, mutations, async ({ from, way, which }, changes) => {
     let roster: Uint8Array
     if (way === 'leaves' || way === 'tree' || way === 'bytes') roster = spoiltFrame(sound, way, changes)
     else {
@@ -211,7 +211,7 @@ test('[RG12, ID8] relayClaim: every request is answered, and only the sender’s
   })
   const onRelay: Handler<'relayClaim'> = (from, message) => carrier.onRequest(from, message)
   const sound: Message<'relayClaim'> = { t: 'relayClaim', request: 7, claim: CLAIM, certificate: CERTIFICATE }
-  const property = fc.asyncProperty(fc.constantFrom(C1B, C1C), frameWay, mutations, async (from, way, changes) => {
+  const property = fc.property(fc.constantFrom(C1B, C1C), frameWay, mutations, async (from, way, changes) => {
     const message = await received(['relayClaim'], onRelay, from, spoiltFrame(sound, way, changes))
     const [[to, answer] = [null, null], ...more] = sent.splice(0)
     const asked = brought.splice(0)
@@ -250,7 +250,7 @@ test('[RG12] relayReply: an unsigned answer counts only from a peer of the clust
     way: fc.oneof(frameWay, fc.constant('reply' as const)),
     inside: jsonWay,
   })
-  const property = fc.asyncProperty(story, mutations, async ({ from, said, way, inside }, changes) => {
+  const property = fc.property(story, mutations, async ({ from, said, way, inside }, changes) => {
     const asked = relay.ask('claim', CLAIM)
     const [[, question]] = sent.splice(0) as unknown as [[NodeId, Message<'relayClaim'>]]
     const { request } = question
@@ -314,7 +314,7 @@ test('[GU4, API3] transactions: a transaction without its sender’s signature f
   }
   await hear(encodePeer(sound))
   expect(waiting()).toEqual(fresh.map((each) => each.id))
-  const property = fc.asyncProperty(frameWay, mutations, async (way, changes) => {
+  const property = fc.property(frameWay, mutations, async (way, changes) => {
     mempool.clear()
     const message = await hear(spoiltFrame(sound, way, changes))
     const signed = new Set((message?.transactions ?? []).map((each) => Buffer.from(each).toString('hex')))
@@ -327,7 +327,7 @@ test('[GU4, API3] transactions: a transaction without its sender’s signature f
 test('[API3] submit: every sender gets one answer, with a receipt or a code, unless its valid transaction waits for its block', async () => {
   for (const host of [master, standby]) {
     const samples = [bytes, fresh[0]!.bytes, abroad.bytes]
-    const property = fc.asyncProperty(fc.nat(2), frameWay, mutations, async (which, way, changes) => {
+    const property = fc.property(fc.nat(2), frameWay, mutations, async (which, way, changes) => {
       // Created for each run: a transaction that waits for its block gets its answer at the timeout, possibly during a later run.
       const { submissions, mempool, sent } = submissionsOf(host)
       const onSubmit: Handler<'submit'> = (from, message) => submissions.onPeer(from, message)
@@ -376,7 +376,7 @@ test('[API3, GU2] submitResult: only the master that was asked can answer a clie
       { ok: false, code: 'NOT_MASTER', why: 'no more', reason: {}, master: C1B },
     ),
   })
-  const property = fc.asyncProperty(story, mutations, async ({ from, way, outcome }, changes) => {
+  const property = fc.property(story, mutations, async ({ from, way, outcome }, changes) => {
     const settled = submissions.submit(bytes).then(
       (done) => done.receipt,
       (error: unknown) => error,

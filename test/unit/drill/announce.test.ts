@@ -38,19 +38,14 @@ function arbitersOf(start: Overview, delays: number[] = []) {
 
 test('[DR1] of two drills that begin at once, at most one goes on, and only that one stays recorded', async () => {
   const clusters = fc.subarray(['c1', 'c2', 'c3'], { minLength: 1 })
-  const property = fc.asyncProperty(
-    clusters,
-    clusters,
-    fc.array(fc.nat(3), { minLength: 20 }),
-    async (a, b, delays) => {
-      const { arbiters, recorded } = arbitersOf(WHOLE, [...delays])
-      const plans = [planOf(a), planOf(b)]
-      const refusals = await Promise.all(plans.map((plan) => announce(arbiters, plan)))
-      const going = plans.filter((_, at) => refusals[at]!.length === 0)
-      expect(going.length).toBeLessThan(2)
-      expect(recorded()).toEqual(going.flatMap(({ id, parts }) => parts.map(() => `drill-${id}-0`)))
-    },
-  )
+  const property = fc.property(clusters, clusters, fc.array(fc.nat(3), { minLength: 20 }), async (a, b, delays) => {
+    const { arbiters, recorded } = arbitersOf(WHOLE, [...delays])
+    const plans = [planOf(a), planOf(b)]
+    const refusals = await Promise.all(plans.map((plan) => announce(arbiters, plan)))
+    const going = plans.filter((_, at) => refusals[at]!.length === 0)
+    expect(going.length).toBeLessThan(2)
+    expect(recorded()).toEqual(going.flatMap(({ id, parts }) => parts.map(() => `drill-${id}-0`)))
+  })
   await fc.assert(property, { seed: seedOr(7) })
 })
 

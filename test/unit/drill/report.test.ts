@@ -54,7 +54,7 @@ test.each(files)('[DR6] $path does not verify with a byte changed, added or remo
     fc.nat(bytes.length - 1),
     fc.integer({ min: bytes.length - 12, max: bytes.length - 1 }),
   )
-  const property = fc.asyncProperty(place, fc.integer({ min: 1, max: 255 }), async (at, bits) => {
+  const property = fc.property(place, fc.integer({ min: 1, max: 255 }), async (at, bits) => {
     const [before, after] = [bytes.subarray(0, at), bytes.subarray(at + 1)]
     for (const between of [[bytes[at]! ^ bits], [bytes[at]!, bits], []]) {
       await expect(verifyReport(Buffer.concat([before, Buffer.from(between), after]), trusted)).rejects.toMatchObject(
@@ -141,7 +141,7 @@ test.each(['data', 'page'] as const)(
   async (form) => {
     const { findings: _, ...evidence } = report
     const facts = describeProven(report, proven)
-    for (const { name, apply } of someOf(fieldChanges(evidence), 40)) {
+    for (const { name, apply } of await someOf(fieldChanges(evidence), 40)) {
       const found = await signedAnew(apply(), form).catch(
         (error: unknown) => void expect(error, name).toMatchObject(INVALID),
       )

@@ -31,7 +31,7 @@ describe('the order of candidates', () => {
     expect(compareCandidates(candidate(second), candidate(first))).toBeGreaterThan(0)
   })
 
-  it('[EL4] is a strict order, so any two nodes agree on which comes first', () => {
+  it('[EL4] is a strict order, so any two nodes agree on which comes first', async () => {
     const one = fc.record({
       node: fc.constantFrom('a', 'b', 'c', 'd').map((name) => name as NodeId),
       inSyncSet: fc.boolean(),
@@ -39,7 +39,7 @@ describe('the order of candidates', () => {
       priority: fc.nat(2),
       site: fc.constantFrom(HERE, THERE),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(one, one, one, (a, b, c) => {
         expect(Math.sign(compareCandidates(a, b))).toBe(-Math.sign(compareCandidates(b, a)) + 0)
         if (compareCandidates(a, b) < 0 && compareCandidates(b, c) < 0) expect(compareCandidates(a, c)).toBeLessThan(0)

@@ -49,8 +49,8 @@ function repair(world: World): void {
  * master and makes progress.
  */
 describe('any sequence of faults', () => {
-  it('[EL5] never leads to two masters under one token, loses nothing held, and allows recovery', () => {
-    fc.assert(
+  it('[EL5] never leads to two masters under one token, loses nothing held, and allows recovery', async () => {
+    await fc.assert(
       fc.property(schedule, (acts) => {
         const world = new World()
         world.settle()

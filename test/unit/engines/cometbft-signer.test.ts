@@ -173,7 +173,7 @@ test('requests that arrive in pieces or together are answered in order, and a cl
   const answers = async (socket: Socket, pieces: readonly Uint8Array[], length: number): Promise<string> => {
     let received = Buffer.alloc(0)
     const all = new Promise<string>((done) => {
-      socket.on('data', (data) => {
+      socket.on('data', (data: Buffer) => {
         received = Buffer.concat([received, data])
         if (received.length >= length) done(toHex(received))
       })

@@ -5,7 +5,7 @@ import { seedOr } from '../../checks/seed.ts'
 
 test('tasks with the same key run in order and never at the same time, the limit holds, and every task runs', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.record({ key: fc.constantFrom('a', 'b', 'c', 'd'), turns: fc.nat(3) }), { maxLength: 60 }),
       fc.integer({ min: 1, max: 5 }),
       async (works, inFlightMax) => {

@@ -155,7 +155,7 @@ describe('number formats', () => {
   test('[CLI14] whatever the format, the amount that is signed is the one that numfmt shows, in euros', async () => {
     let signed = 0
     const cells = fc.array(fc.tuple(pattern, value), { minLength: 100, maxLength: 100 })
-    const property = fc.asyncProperty(cells, async (drawn) => {
+    const property = fc.property(cells, async (drawn) => {
       const file = book(
         drawn.map(([, number], at) => styled(number, at + 1)),
         { formats: drawn.map(([one]) => one) },

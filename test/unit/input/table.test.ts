@@ -188,7 +188,7 @@ test('[CLI13] the parser gives back what was written, however the file comes in 
     piece: fc.integer({ min: 1, max: 9 }),
   })
   await fc.assert(
-    fc.asyncProperty(table, style, async (rows, { separator, end, quotesAll, piece }) => {
+    fc.property(table, style, async (rows, { separator, end, quotesAll, piece }) => {
       const written = (text: string) =>
         quotesAll || /^ *"|[\n\r]/.test(text) || text.includes(separator) ? `"${text.replaceAll('"', '""')}"` : text
       const names = ['No', ...(rows[0] ?? []).map((_, at) => `c${at}`)]

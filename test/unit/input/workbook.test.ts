@@ -154,7 +154,7 @@ describe('files that are refused', () => {
     const bytes = zipOf(parts)
     const expected = await read(bytes)
     await fc.assert(
-      fc.asyncProperty(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), async (at, bits) => {
+      fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), async (at, bits) => {
         const changed = Buffer.from(bytes)
         changed[at]! ^= bits
         await read(changed).then(

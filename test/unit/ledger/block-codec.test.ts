@@ -86,9 +86,9 @@ test('[LE3] a block can be decoded from within a larger buffer', () => {
   expect(decoded).toMatchObject({ ok: true, value: { hash: block.hash, header: block.header } })
 })
 
-test('[LE3] every hash has exactly one body: no other bytes decode to a block with the same hash', () => {
+test('[LE3] every hash has exactly one body: no other bytes decode to a block with the same hash', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (changes) => {
       const bytes = block.bytes.slice()
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte
@@ -109,13 +109,13 @@ test('[LE2] a block with one changed byte is refused or is a different block', (
   }
 })
 
-test('[LE2] truncated, extended and random bytes are refused without an exception', () => {
+test('[LE2] truncated, extended and random bytes are refused without an exception', async () => {
   for (let length = 0; length < block.bytes.length; length++) {
     expect(decodeBlock(sha256, block.bytes.subarray(0, length)).ok).toBe(false)
   }
   expect(decodeBlock(sha256, new Uint8Array([...block.bytes, 0])).ok).toBe(false)
   expect(decodeBlock(sha256, new Uint8Array(LIMITS.blockBytes + 1))).toMatchObject({ ok: false, why: /more than/ })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect(decodeBlock(sha256, bytes).ok).toBe(false)
       expect(decodeCertificate(bytes).ok).toBe(false)
@@ -138,9 +138,9 @@ test.each(swapped)('[LE3] refuses a body whose %s do not match the header', (par
   expect(decodeBlock(sha256, encodeBlock(other))).toMatchObject({ ok: false, why: expect.stringContaining(part) })
 })
 
-test('[LE2] changed certificates and receipts never cause an exception', () => {
+test('[LE2] changed certificates and receipts never cause an exception', async () => {
   const samples = [encodeCertificate(certificate), ...receipts.map(encodeReceipt)]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat(255), (sample, at, byte) => {
       const bytes = sample.slice()
       bytes[at % bytes.length] = byte

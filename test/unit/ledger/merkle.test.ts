@@ -49,15 +49,15 @@ test('[LE3] the root matches RFC 6962, checked against the reference tree', () =
   expect(REFERENCE_ROOTS.map((_, size) => merkleRoot(sha256, leaves.slice(0, size)))).toEqual(REFERENCE_ROOTS)
 })
 
-test('[LE3] the root matches the recursive definition for any list', () => {
-  fc.assert(
+test('[LE3] the root matches the recursive definition for any list', async () => {
+  await fc.assert(
     fc.property(leafLists, (leaves) => merkleRoot(sha256, leaves) === definition(sha256, leaves)),
     { seed: seedOr(1) },
   )
 })
 
-test('[LE3] every leaf has a proof, which is invalid for any other leaf, position, size or root', () => {
-  fc.assert(
+test('[LE3] every leaf has a proof, which is invalid for any other leaf, position, size or root', async () => {
+  await fc.assert(
     fc.property(leafLists, fc.nat(), fc.uint8Array({ maxLength: 8 }), (leaves, seed, other) => {
       const index = seed % leaves.length
       const root = merkleRoot(sha256, leaves)

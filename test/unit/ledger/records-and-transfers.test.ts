@@ -214,9 +214,9 @@ function transactionsOf(actions: readonly (readonly [PublicKey, Action])[]) {
   return { transactions, expected, model }
 }
 
-test('[LE12] accounts and outcomes match a simple model', () => {
+test('[LE12] accounts and outcomes match a simple model', async () => {
   let moved = 0
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (actions) => {
       const ledger = new Ledger()
       const { transactions, expected, model } = transactionsOf(actions)
@@ -236,8 +236,8 @@ test('[LE12] accounts and outcomes match a simple model', () => {
   expect(moved).toBeGreaterThan(100)
 })
 
-test('[LE12] the sum of all balances always equals the minted amount', () => {
-  fc.assert(
+test('[LE12] the sum of all balances always equals the minted amount', async () => {
+  await fc.assert(
     fc.property(steps, fc.nat(9), (actions, size) => {
       const ledger = new Ledger()
       const { transactions } = transactionsOf(actions)
@@ -259,8 +259,8 @@ test('[LE12] the invariant detects money that was never minted', () => {
   expect(stateInvariants(state, ledger.disk.state.keys())).toEqual(['balances-sum-to-minted'])
 })
 
-test('[LE6] two nodes agree on every block, also when one of them restarts before each', () => {
-  fc.assert(
+test('[LE6] two nodes agree on every block, also when one of them restarts before each', async () => {
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 7 }), (actions, size) => {
       const [one, other] = [new Ledger(), new Ledger()]
       const { transactions } = transactionsOf(actions)
@@ -276,8 +276,8 @@ test('[LE6] two nodes agree on every block, also when one of them restarts befor
   )
 })
 
-test('[LE6] transfers and accounts have the same result, however the transactions are divided into blocks', () => {
-  fc.assert(
+test('[LE6] transfers and accounts have the same result, however the transactions are divided into blocks', async () => {
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 7 }), (actions, size) => {
       const [whole, parts] = [new Ledger(), new Ledger()]
       const { transactions } = transactionsOf(actions)

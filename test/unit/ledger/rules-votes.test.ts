@@ -71,8 +71,8 @@ const actions: fc.Arbitrary<Action> = fc.oneof(
 )
 const blocks = fc.array(fc.array(fc.tuple(fc.constantFrom(...keys), actions), { maxLength: 4 }), { maxLength: 12 })
 
-test('[LE19] a node that was upgraded in the middle has the same count as one that always counted', () => {
-  fc.assert(
+test('[LE19] a node that was upgraded in the middle has the same count as one that always counted', async () => {
+  await fc.assert(
     fc.property(blocks, fc.nat({ max: 12 }), (chain, upgraded) => {
       const ledger = network()
       let stored: Uint8Array | null = null

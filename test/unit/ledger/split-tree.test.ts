@@ -89,8 +89,8 @@ const batches = fc.array(fc.array(fc.tuple(keys, values), { maxLength: 30, size:
 })
 const limits = fc.integer({ min: 1, max: 6 })
 
-test('[LE50] the tree and its rows follow from the entries alone, whatever was written and removed before', () => {
-  fc.assert(
+test('[LE50] the tree and its rows follow from the entries alone, whatever was written and removed before', async () => {
+  await fc.assert(
     fc.property(batches, limits, (all, splitAbove) => {
       const grown = new Grown(16, splitAbove)
       for (const batch of all) {
@@ -142,8 +142,8 @@ test('[EL11] the work on one crowded bucket pauses, and leaves the tree as it is
   expect(pauses).toBeGreaterThan(2_000 + 256)
 })
 
-test('[LE51] from the agreed height on, each block opens 16 more buckets, and the others stay whole', () => {
-  fc.assert(
+test('[LE51] from the agreed height on, each block opens 16 more buckets, and the others stay whole', async () => {
+  await fc.assert(
     fc.property(batches, limits, fc.integer({ min: 2, max: 5 }), (all, splitAbove, first) => {
       const grown = new Grown(256, splitAbove)
       for (let at = 0; at < 20; at++) {
@@ -168,8 +168,8 @@ test('[LE51] a block of the change writes only below its 16 buckets; without ver
   expect(grown.block([], 3)).toEqual([])
 })
 
-test('[LE8] at any depth, a key has the proof of its value or its absence, and no earlier or foreign proof says otherwise', () => {
-  fc.assert(
+test('[LE8] at any depth, a key has the proof of its value or its absence, and no earlier or foreign proof says otherwise', async () => {
+  await fc.assert(
     fc.property(batches, limits, keys, (all, splitAbove, key) => {
       const grown = new Grown(16, splitAbove)
       const [proofs, claims] = [[] as StateProof[], [null, toUtf8('other')] as (Uint8Array | null)[]]

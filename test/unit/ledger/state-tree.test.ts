@@ -27,8 +27,8 @@ function run(changes: readonly (readonly (readonly [string, Uint8Array | null])[
   return { store, tree, map }
 }
 
-test('[LE8] the root is that of the whole map, whatever the order and grouping of changes', () => {
-  fc.assert(
+test('[LE8] the root is that of the whole map, whatever the order and grouping of changes', async () => {
+  await fc.assert(
     fc.property(batches, (changes) => {
       const { tree, map } = run(changes)
       const leaves = [...map].map(([key, value]) => hashKey(sha256, key) + sha256(value))
@@ -40,8 +40,8 @@ test('[LE8] the root is that of the whole map, whatever the order and grouping o
   )
 })
 
-test('[LE8] a tree that is rebuilt from the stored buckets is the same', () => {
-  fc.assert(
+test('[LE8] a tree that is rebuilt from the stored buckets is the same', async () => {
+  await fc.assert(
     fc.property(batches, (changes) => {
       const { store, tree } = run(changes)
       expect(toHex(createStateTree(sha256, BUCKETS, store.bucketHashes()).nodes)).toBe(toHex(tree.nodes))
@@ -50,8 +50,8 @@ test('[LE8] a tree that is rebuilt from the stored buckets is the same', () => {
   )
 })
 
-test('[LE8] presence and absence can be proven, and nothing else', () => {
-  fc.assert(
+test('[LE8] presence and absence can be proven, and nothing else', async () => {
+  await fc.assert(
     fc.property(batches, keys, fc.uint8Array({ maxLength: 5 }), (changes, key, other) => {
       const { store, tree, map } = run(changes)
       const root = stateRoot(tree)

@@ -74,8 +74,8 @@ test('[LE1] the encodings match the golden file, including signatures', async ()
   expectGolden('ledger-transactions', vectors)
 })
 
-test('[LE1] every transaction is decoded unchanged, with its exact bytes', () => {
-  fc.assert(
+test('[LE1] every transaction is decoded unchanged, with its exact bytes', async () => {
+  await fc.assert(
     fc.property(transactions, signatures, (transaction, signature) => {
       const bytes = encodeSigned(transaction, signature)
       const decoded = decode(bytes)
@@ -88,8 +88,8 @@ test('[LE1] every transaction is decoded unchanged, with its exact bytes', () =>
   )
 })
 
-test('[LE1] a copy with a new signature has the same id, and a change to any other field gives a different one', () => {
-  fc.assert(
+test('[LE1] a copy with a new signature has the same id, and a change to any other field gives a different one', async () => {
+  await fc.assert(
     fc.property(transactions, transactions, signatures, (a, b, signature) => {
       const id = transactionId(sha256, encodeSigned(a, SIGNATURE))
       expect(transactionId(sha256, encodeSigned(a, signature))).toBe(id)
@@ -100,8 +100,8 @@ test('[LE1] a copy with a new signature has the same id, and a change to any oth
   )
 })
 
-test('[LE2] changed bytes never cause an exception, and only the original encoding is accepted', () => {
-  fc.assert(
+test('[LE2] changed bytes never cause an exception, and only the original encoding is accepted', async () => {
+  await fc.assert(
     fc.property(
       transactions,
       fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 }),
@@ -118,10 +118,10 @@ test('[LE2] changed bytes never cause an exception, and only the original encodi
   )
 })
 
-test('[LE2] random and truncated bytes never cause an exception', () => {
+test('[LE2] random and truncated bytes never cause an exception', async () => {
   const whole = encodeSigned({ network: NETWORK, sender: ALICE, nonce: '', action: put('k', 'v') }, SIGNATURE)
   for (let length = 0; length < whole.length; length++) expect(decode(whole.subarray(0, length)).ok).toBe(false)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => !decode(bytes).ok),
     { seed: seedOr(1) },
   )

@@ -71,8 +71,8 @@ const senders = fc.constantFrom(ALICE, BOB, CAROL)
 const keys = fc.constantFrom('a', 'b', 'ü/1', 'c/2', 'd')
 const earlier = fc.array(fc.array(fc.tuple(senders, keys), { maxLength: 4 }), { minLength: 8, maxLength: 8 })
 
-test('[LE14, LE19] version 2 begins at its height on a living chain: each record belongs to its creator, on nodes that were upgraded at any time', () => {
-  fc.assert(
+test('[LE14, LE19] version 2 begins at its height on a living chain: each record belongs to its creator, on nodes that were upgraded at any time', async () => {
+  await fc.assert(
     fc.property(earlier, fc.nat({ max: START - 1 }), (chain, upgradedAt) => {
       const [ledger, late] = [network(1), network(1)]
       const creators = new Map<string, PublicKey>()

@@ -144,7 +144,7 @@ describe('nodes and control plane', () => {
   })
 })
 
-test('[SP2] no order of starting moves a master, although each link opens only at its next dial', () => {
+test('[SP2] no order of starting moves a master, although each link opens only at its next dial', async () => {
   const nodes = 2 * CLUSTERS
   const delays = (length: number, max: number) =>
     fc.array(fc.noBias(fc.nat(max)), { minLength: length, maxLength: length })
@@ -173,7 +173,12 @@ test('[SP2] no order of starting moves a master, although each link opens only a
     394, 939, 797, 140, 828, 1356, 986, 95, 403, 1194, 465, 623, 131, 1333, 1271, 161, 1126, 954, 1146, 1376, 576, 529,
     880, 461, 1298, 28, 433, 629, 397, 1167, 554, 774, 729, 359, 1163, 1332, 553, 460, 1044, 1013, 825, 113, 970,
   ]
-  fc.assert(property, { seed: seedOr(74), numRuns: times(150, 40), examples: [[starts, dials]], endOnFailure: true })
+  await fc.assert(property, {
+    seed: seedOr(74),
+    numRuns: times(150, 40),
+    examples: [[starts, dials]],
+    endOnFailure: true,
+  })
 })
 
 function breakArbiterNodes(world: World, cluster: string, step: ArbiterMessage['m'], restarts: Host | null): void {

@@ -107,8 +107,8 @@ describe.each(KINDS)('%s', (kind) => {
   })
 })
 
-test('[MJ1] no text causes an exception, and a text above the limit is not parsed', () => {
-  fc.assert(
+test('[MJ1] no text causes an exception, and a text above the limit is not parsed', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
       expect(readArbiterMessage(text)).toMatchObject({ ok: false, code: 'PEER_MALFORMED' })
       expect(readValue(text)).toMatchObject({ ok: false, code: 'BAD_REQUEST' })

@@ -168,8 +168,8 @@ describe.each([
     }
   })
 
-  test('no text causes an exception', () => {
-    fc.assert(
+  test('no text causes an exception', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         expect(parse(text)).toMatchObject({ ok: false, code })
       }),

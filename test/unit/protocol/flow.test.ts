@@ -51,10 +51,10 @@ function linked(bytesPerMs: number, delayMs = 15) {
   return { sender, receiver, hosts, wire, arrived, arriving, run, timeOf }
 }
 
-test('[FL1] every frame arrives whole and once, and those of a lane in order', () => {
+test('[FL1] every frame arrives whole and once, and those of a lane in order', async () => {
   const traffic = fc.constantFrom(URGENT, CHAIN, { ...CHAIN, yields: true }, BACKGROUND)
   const sends = fc.array(fc.record({ traffic, length: fc.nat(40_000), pauseMs: fc.nat(60) }), { maxLength: 20 })
-  fc.assert(
+  await fc.assert(
     fc.property(sends, fc.constantFrom(50, 250, 100_000), (all, rate) => {
       const { sender, arrived, run } = linked(rate)
       const frames = all.map(({ length }, n) => Buffer.concat([Buffer.of(n), Buffer.alloc(length, `${n} of a frame`)]))

@@ -93,9 +93,9 @@ test('no two message types have the same number', () => {
 })
 
 describe.each(TYPES)('%s', (type) => {
-  test('is decoded unchanged', () => {
+  test('is decoded unchanged', async () => {
     expect(decodePeer(encodePeer(PEER_SAMPLES[type]))).toEqual({ ok: true, message: PEER_SAMPLES[type] })
-    fc.assert(
+    await fc.assert(
       fc.property(PEER_ARBITRARIES[type] as fc.Arbitrary<PeerMessage>, (message) => {
         expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
       }),
@@ -126,7 +126,7 @@ describe.each(TYPES)('%s', (type) => {
   })
 })
 
-test('[ID6] any bytes are either the only encoding of a message, or refused', () => {
+test('[ID6] any bytes are either the only encoding of a message, or refused', async () => {
   const changed = fc
     .tuple(peerMessage.map(encodePeer), fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 }), fc.nat())
     .map(([frame, changes, cut]) => {
@@ -134,7 +134,7 @@ test('[ID6] any bytes are either the only encoding of a message, or refused', ()
       for (const [at, value] of changes) bytes[at % bytes.length] = value
       return cut % 3 === 0 ? bytes.subarray(0, cut % bytes.length) : bytes
     })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(changed, fc.uint8Array({ maxLength: 200 })), (bytes) => {
       const decoded = decodePeer(bytes)
       if (decoded.ok) expect(encodePeer(decoded.message)).toEqual(Uint8Array.from(bytes))

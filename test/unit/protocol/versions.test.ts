@@ -5,8 +5,8 @@ import { seedOr } from '../../checks/seed.ts'
 
 const range = fc.tuple(fc.nat(20), fc.nat(5)).map(([min, more]) => ({ min, max: min + more }))
 
-test('[PV1] two sides agree on the highest version that both support, whichever side compares', () => {
-  fc.assert(
+test('[PV1] two sides agree on the highest version that both support, whichever side compares', async () => {
+  await fc.assert(
     fc.property(range, range, (a, b) => {
       const common = Array.from({ length: 30 }, (_, version) => version).filter(
         (version) => version >= a.min && version <= a.max && version >= b.min && version <= b.max,

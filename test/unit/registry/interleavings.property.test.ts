@@ -98,7 +98,7 @@ type Action = typeof action extends fc.Arbitrary<infer Value> ? Value : never
 
 const REGISTER_ALL: readonly Action[] = NODES.map((one) => ({ do: 'register', node: one, noFailover: false }))
 
-test('[RG1, RG2, RG4, RG6, RG8, RG9, RG10] in any order, each token has one holder, versions rise, and clean grants stay inside the sync set', () => {
+test('[RG1, RG2, RG4, RG6, RG8, RG9, RG10] in any order, each token has one holder, versions rise, and clean grants stay inside the sync set', async () => {
   const seen = { switches: 0, recovering: 0, ended: 0, ordered: 0, planned: 0, paused: 0, barsLifted: 0, raised: 0 }
   const histories = fc.array(action, { minLength: 20, maxLength: 60 })
   const holds = (late: number, actions: readonly Action[]): void => {
@@ -130,7 +130,10 @@ test('[RG1, RG2, RG4, RG6, RG8, RG9, RG10] in any order, each token has one hold
       }
     }
   }
-  fc.assert(fc.property(fc.nat(NODES.length), histories, holds), { numRuns: times(2_000, 400), seed: seedOr(20261023) })
+  await fc.assert(fc.property(fc.nat(NODES.length), histories, holds), {
+    numRuns: times(2_000, 400),
+    seed: seedOr(20261023),
+  })
   // The random histories must reach the rare situations.
   for (const [what, count] of Object.entries(seen)) expect(count, what).toBeGreaterThan(5)
 })

@@ -78,9 +78,9 @@ const histories = fc.record({
   order: fc.shuffledSubarray([...NODES], { minLength: 1 }),
 })
 
-test('[RG8, RG13] whatever was lost, a restore has the last master and its last sync set, or recovers if a node of that set is fenced', () => {
+test('[RG8, RG13] whatever was lost, a restore has the last master and its last sync set, or recovers if a node of that set is fenced', async () => {
   const seen = { clean: 0, recovering: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(histories, ({ changes, backup, order }) => {
       const { cluster, memories, backups } = live(changes)
       const truth = cluster.registry

@@ -216,7 +216,7 @@ test('[SG11] no order takes back a named height that stands for signatures, when
   expect(validator.state.last?.height).toBe(8_002)
 })
 
-test('[SG1, SG11] whatever the forks and failovers, no height of a chain gets two contents', () => {
+test('[SG1, SG11] whatever the forks and failovers, no height of a chain gets two contents', async () => {
   const chain = fc.constantFrom('a', 'b', 'c')
   const move = fc.record({
     chain,
@@ -225,7 +225,7 @@ test('[SG1, SG11] whatever the forks and failovers, no height of a chain gets tw
     from: chain,
     failsOver: fc.nat(15),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(move, { minLength: 40, maxLength: 60 }), (moves) => {
       const [validator, signed] = [new Validator(), new Map<string, string>()]
       for (const { chain, height, block, from, failsOver } of moves) {

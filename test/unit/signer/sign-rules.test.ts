@@ -73,8 +73,8 @@ const asked = fc.record({
   switches: fc.boolean(),
 })
 
-test('[SG1, SG2] whatever is asked and whoever leads, no two contents share a place, and no master votes against an earlier lock', () => {
-  fc.assert(
+test('[SG1, SG2] whatever is asked and whoever leads, no two contents share a place, and no master votes against an earlier lock', async () => {
+  await fc.assert(
     fc.property(fc.array(asked, { maxLength: 60 }), (requests) => {
       const cluster = new Cluster()
       const signed = new Map<string, Hash>()

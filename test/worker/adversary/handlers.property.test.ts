@@ -100,7 +100,7 @@ test('[RG11, ID5] a corrupted answer to a new challenge is refused with a code, 
   sound.node.disconnect()
   let before: Awaited<ReturnType<typeof durable>> | null = null
   const half = fc.constantFrom('certificate', 'proof')
-  const property = fc.asyncProperty(half, way, mutations, async (what, how, changes) => {
+  const property = fc.property(half, way, mutations, async (what, how, changes) => {
     before ??= await settled(GREETED)
     const nodes = await nodesOf(GREETED)
     const { node, challenge, certificate, proof } = await challenged()
@@ -177,7 +177,7 @@ test.each(['results', 'findings'] as const)(
     expect(proven).toMatchObject(t === 'findings' ? [{ by: { node: foreign.node } }] : [])
     const masters = await mastersListed()
     const before = await settled(MASTERED)
-    const property = fc.asyncProperty(way, mutations, async (how, changes) => {
+    const property = fc.property(way, mutations, async (how, changes) => {
       const text = await spoiltFrame(frame, await signed(), how, changes)
       const answer = await bring(text)
       if (answer?.ok === false) expectCode(answer.code, text)
@@ -234,7 +234,7 @@ test('[RG11, ID8] of the notices that a node sends, those signed by the owner ar
     await passedOn(brought)
   }
   let before: Awaited<ReturnType<typeof durable>> | null = null
-  const property = fc.asyncProperty(fc.constantFrom(...subjects), way, mutations, async (subject, how, changes) => {
+  const property = fc.property(fc.constantFrom(...subjects), way, mutations, async (subject, how, changes) => {
     before ??= await settled(NOTICED)
     const statement = await revocationOf(NOTICED, await subject())
     const text = await spoiltFrame(frame, { kind: 'revocation', statement, by }, how, changes)

@@ -145,7 +145,7 @@ test.each(Object.keys(ROUTES))(
     const cluster = route.includes('/acts/') ? OPERATED : ASKED
     expect(await refusalIn(await send(made(await sample())))).toBeOneOf(SOUND)
     let before: Awaited<ReturnType<typeof durable>> | null = null
-    const property = fc.asyncProperty(fc.constantFrom(...PARTS), mutations, async (part, changes) => {
+    const property = fc.property(fc.constantFrom(...PARTS), mutations, async (part, changes) => {
       const request = await spoilt(await sample(), part, changes)
       if (route.endsWith('/claims') && part === 'insider') {
         const claim = peekStatement('claim', JSON.parse(request.text!).statement)
@@ -206,7 +206,7 @@ test.each(Object.keys(FRAMES) as ToAuthority['t'][])(
     const cluster = t === 'report' ? REPORTED : SPOKEN
     const node = insiders.get(cluster)!
     let before: Awaited<ReturnType<typeof durable>> | null = null
-    const property = fc.asyncProperty(fc.constantFrom('tree', 'text', 'insider'), mutations, async (how, changes) => {
+    const property = fc.property(fc.constantFrom('tree', 'text', 'insider'), mutations, async (how, changes) => {
       // Only the first such frame of a session is read.
       if (t === 'shown') await node.connect()
       const text = await spoiltFrame(node, t, how, changes)

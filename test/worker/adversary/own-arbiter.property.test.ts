@@ -125,7 +125,7 @@ test('[RG11, MJ1] evidence that could not be read back is refused with its frame
 test('[RG11, MJ1] a corrupted value is either refused with a code or covered by the signatures of a majority, and stays readable', async () => {
   let before: Awaited<ReturnType<typeof durable>> | null = null
   const [how, acts] = [fc.constantFrom(...TELLS), fc.constantFrom(...OPERATION_NAMES)]
-  const property = fc.asyncProperty(how, mutations, acts, async (way, changes, name) => {
+  const property = fc.property(how, mutations, acts, async (way, changes, name) => {
     before ??= await settled(OWN_ARBITER)
     const known = registered.known
     const text = await spoiltMirror(nodes, known, way, changes)
@@ -170,7 +170,7 @@ test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it 
   }
   const before = await settled(OWN_ARBITER)
   const [how, outcomes] = [fc.constantFrom('tree', 'text', 'inside', 'inside', 'another'), fc.constantFrom(...OUTCOMES)]
-  const property = fc.asyncProperty(how, outcomes, mutations, async (way, outcome, changes) => {
+  const property = fc.property(how, outcomes, mutations, async (way, outcome, changes) => {
     const { answer, request } = await asked()
     const sound = { t: 'asked', request, outcome, events: EVENTS } as const
     const said = exchangeLeaves({ outcome, events: EVENTS }, changes)
@@ -251,7 +251,7 @@ test.each(OPERATION_NAMES)(
     const before = await settled(OWN_ARBITER)
     const token = await operatorToken(OWN_ARBITER, 'owner')
     const ways = fc.constantFrom<How[]>(...TOKENS, 'tree', 'text', 'path', 'body', 'body', 'body', 'body')
-    const property = fc.asyncProperty(ways, fc.boolean(), mutations, async (how, dryRun, changes) => {
+    const property = fc.property(ways, fc.boolean(), mutations, async (how, dryRun, changes) => {
       const body = { why: 'a test', dryRun, ...bodyOf(name) }
       const answer = await spoiltCall({ path: `/acts/${name}`, query: [], token, body }, how, changes)
       await refusalIn(answer, JSON.stringify(changes))
@@ -265,7 +265,7 @@ test('[RG11, MJ1, ID7] reading calls about a cluster with arbiter nodes: a corru
   const token = await operatorToken(OWN_ARBITER, 'viewer')
   const before = await settled(OWN_ARBITER)
   const [views, how] = [fc.constantFrom(...VIEWS), fc.constantFrom<How[]>(...TOKENS, 'query', 'path')]
-  const property = fc.asyncProperty(views, how, mutations, async (view, way, changes) => {
+  const property = fc.property(views, how, mutations, async (view, way, changes) => {
     const { pathname, searchParams } = new URL(view, 'https://x')
     const call = { path: pathname.replace(/^\/$/, ''), query: [...searchParams], token, body: null }
     await refusalIn(await spoiltCall(call, way, changes), JSON.stringify(changes))

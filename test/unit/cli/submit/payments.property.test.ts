@@ -87,7 +87,7 @@ test('[CLI7, CLI20, CLI21] each row is paid at most once, and status 0 means tha
     rows: fc.array(row, { minLength: 2, maxLength: 8 }),
   })
   await fc.assert(
-    fc.asyncProperty(start, fc.array(step, { minLength: 2, maxLength: 6 }), async ({ rules, rows: first }, steps) => {
+    fc.property(start, fc.array(step, { minLength: 2, maxLength: 6 }), async ({ rules, rows: first }, steps) => {
       const clerk = await hireClerk(rules, 15)
       const { node, write, received } = clerk
       const submit: Clerk['submit'] = (name, more, stop) => clerk.submit(name, { ...CHANGED, ...more }, stop)

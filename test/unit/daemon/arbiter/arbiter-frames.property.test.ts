@@ -141,7 +141,7 @@ test.each(KINDS)(
     await founded()
     const texts = said.get(kind)!
     const way = fc.record({ sample: fc.nat(), to: fc.nat(2), from: fc.nat(1), way: jsonWay })
-    const property = fc.asyncProperty(way, mutations, async ({ sample, to, from, way }, changes) => {
+    const property = fc.property(way, mutations, async ({ sample, to, from, way }, changes) => {
       const node = NAMES[to]!
       const others = NAMES.filter((other) => other !== node)
       const sound: unknown = JSON.parse(texts[sample % texts.length]!)
@@ -238,7 +238,7 @@ test.each(ANSWERS)(
     await founded()
     const waiting = new Waiting(kind)
     const way = fc.record({ from: fc.constantFrom(C1B, C1C), way: jsonWay, signs: fc.boolean() })
-    const property = fc.asyncProperty(way, mutations, async ({ from, way, signs }, changes) => {
+    const property = fc.property(way, mutations, async ({ from, way, signs }, changes) => {
       await waiting.begin()
       const sound = JSON.parse(waiting.kept.get(from)!) as ArbiterMessage
       const signed = signs && sound.m === 'accepted' ? await signedAnew(from, sound, changes) : null

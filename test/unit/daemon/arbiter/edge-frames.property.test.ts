@@ -107,7 +107,7 @@ test.each<'directory' | Operation>(['directory', ...OPERATIONS])(
     for (const again of [sound, sound]) expect(await answerTo(again)).toEqual({ ok: true })
     // Each with a new id, because a repeated request is not judged again.
     for (const at of everyExchange(sound).keys()) await expectJudged(JSON.stringify(everyExchange(askOf(kind))[at]))
-    const property = fc.asyncProperty(fc.option(jsonWay), mutations, async (way, changes) => {
+    const property = fc.property(fc.option(jsonWay), mutations, async (way, changes) => {
       const token = mutateText(authorization, changes)
       await expectJudged(way === null ? JSON.stringify(askOf(kind, token)) : mutateJson(askOf(kind), way, changes))
     })
@@ -157,7 +157,7 @@ test('[MJ1, RG6] what the directory reports about votes elsewhere is passed on u
     expect(silenceTold()).toEqual({ ...silence, ageMs: expect.any(Number) })
   }
   await tell(sound)
-  const property = fc.asyncProperty(jsonWay, mutations, async (way, changes) => {
+  const property = fc.property(jsonWay, mutations, async (way, changes) => {
     const frame = parseFromAuthority(mutateJson(sound, way, changes))
     if (!frame.ok) expect(['PEER_MALFORMED', 'BODY_TOO_LARGE']).toContain(frame.code)
     else if (frame.value.t === 'foreignSilence') await tell(frame.value)

@@ -142,7 +142,7 @@ test.each(ROUTES.map(([role, request]) => [request().path, role, request] as con
   async (_path, needed, request) => {
     const sound = await tokenOf(needed)
     expect(await ask({ ...request(), token: sound })).toMatchObject({ status: 200 })
-    const property = fc.asyncProperty(fc.constantFrom(...TOKEN_WAYS), mutations, async (way, changes) => {
+    const property = fc.property(fc.constantFrom(...TOKEN_WAYS), mutations, async (way, changes) => {
       const token = await spoilt(sound, way, changes)
       if (token === sound) return
       const given = roleIn(token, way)
@@ -174,7 +174,7 @@ test.each(OPERATION_NAMES)(
     for (const at of everyExchange(post(act).value).keys()) {
       await expectJudged(Buffer.from(JSON.stringify(everyExchange(post(act).value)[at])))
     }
-    const property = fc.asyncProperty(fc.option(jsonWay), mutations, async (way, changes) => {
+    const property = fc.property(fc.option(jsonWay), mutations, async (way, changes) => {
       const { value, body } = post(act)
       await expectJudged(way === null ? mutateBytes(body, changes) : Buffer.from(mutateJson(value, way, changes)))
     })
@@ -184,7 +184,7 @@ test.each(OPERATION_NAMES)(
 
 test('[MJ1, API2] a corrupted path is either a valid route or refused with a code', async () => {
   const token = await tokenOf('owner')
-  const property = fc.asyncProperty(fc.nat(ROUTES.length - 1), mutations, async (at, changes) => {
+  const property = fc.property(fc.nat(ROUTES.length - 1), mutations, async (at, changes) => {
     const request = ROUTES[at]![1]()
     // Spaces would end the path, and an unpaired surrogate has no UTF-8 encoding.
     const path = `/${encodeURI(mutateText(request.path, changes).replace(/[\s\ud800-\udfff]/g, '')).slice(1)}`

@@ -131,7 +131,7 @@ test('[LE20] the state is taken whole, with the ids of earlier transactions but 
 
 test('[LE20] a page with one changed byte is refused, whichever it is', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom('head', 'hashes', 'leaves', 'entries'),
       fc.nat(),
       fc.integer({ min: 1, max: 255 }),

@@ -52,10 +52,10 @@ test('[LE1] the encodings of format 2 match the golden file, and are decoded unc
   expectGolden('ledger-bundles', vectors)
 })
 
-test('[LE2] bytes from any source are decoded to a transaction that encodes to them, or are refused', () => {
+test('[LE2] bytes from any source are decoded to a transaction that encodes to them, or are refused', async () => {
   const sound = encodeBundle(bundleOf(ALL))
   const flips = fc.array(fc.tuple(fc.nat({ max: sound.length - 1 }), fc.nat({ max: 255 })), { maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(flips, (changes) => {
       const bytes = sound.slice()
       for (const [at, value] of changes) bytes[at] = value

@@ -75,11 +75,11 @@ test('[LE28] the namespaces that are named after a member are its own before it 
   expect(scene.send(OWNER1, { kind: 'reserve', namespace: 'c1.new', member: C1 }).ok).toBe(true)
 })
 
-test('[LE29] a proposal is executed when the keys that it needs have approved, whoever else approves in between', () => {
+test('[LE29] a proposal is executed when the keys that it needs have approved, whoever else approves in between', async () => {
   const [agent, client, ...others] = strangers(2 + 2 * LIMITS.approvals) as [PublicKey, PublicKey, ...PublicKey[]]
   const needed = [BOB, CAROL, agent, client, OWNER2, OWNER3]
   const order = fc.shuffledSubarray(needed, { minLength: needed.length })
-  fc.assert(
+  await fc.assert(
     fc.property(order, fc.nat({ max: needed.length - 1 }), fc.boolean(), (keys, floodAt, areAgents) => {
       const scene = new Scene({}, 3)
       const writers = { parties: [CAROL, `member:${C1}`], threshold: 2 } as const

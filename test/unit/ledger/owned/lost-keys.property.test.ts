@@ -88,9 +88,9 @@ function checkChange(key: PublicKey, was: ReturnType<typeof standing>, is: typeo
   if (lostEuros || (was.writes && !is.writes)) expect(was.successor !== null && signed.has(OWNER3)).toBe(true)
 }
 
-test('[LE16, LE25, LE26, LE27] totals stay, only the guardian freezes, and a frozen key loses only what those named have moved', () => {
+test('[LE16, LE25, LE26, LE27] totals stay, only the guardian freezes, and a frozen key loses only what those named have moved', async () => {
   let moves = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(step, step, ofRecovery), { minLength: 30, maxLength: 60 }), (steps) => {
       const scene = start()
       const open: { id: ReturnType<Scene['send']>['id']; signed: Set<PublicKey> }[] = []

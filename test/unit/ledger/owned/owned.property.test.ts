@@ -57,8 +57,8 @@ function sent([{ act }, proposed]: readonly [Step, readonly PlainAction[]], ids:
   return [proposal]
 }
 
-test('[LE14, LE16, LE17] balances sum to what is issued, accounts only fall when their key has signed, records change only by their writers', () => {
-  fc.assert(
+test('[LE14, LE16, LE17] balances sum to what is issued, accounts only fall when their key has signed, records change only by their writers', async () => {
+  await fc.assert(
     fc.property(steps, fc.nat({ max: 8 }), (run, version3From) => {
       const scene = new Scene()
       const ids: string[] = []
