@@ -59,7 +59,7 @@ describe('install-if-needed', () => {
   test('prefers the Node of the project, and after a failed download takes the running one if it is new enough', () => {
     const links = (node: string) => linkNode(root, { execPath: process.execPath, versions: { node } })
     const linked = () => realpathSync(join(root, 'node_modules/.bin/node'))
-    expect(['22.20.0', '24.10.0', '26.0.0'].map(links)).toEqual([false, false, true])
+    expect(['24.24.0', '26.9.0', '28.0.0'].map(links)).toEqual([false, false, true])
     expect(linked()).toBe(process.execPath)
     const own = `node_modules/node-${process.platform}-${process.arch}/bin/node`
     write(own, '')

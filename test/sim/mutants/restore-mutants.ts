@@ -63,6 +63,15 @@ const off = (file: string, condition: string): Change => [file, condition, 'fals
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [
   by(
+    CONTRADICTED,
+    defect(
+      'old-sync-set-goes-on',
+      'a master whose whole sync set has old disks is refused a new epoch, and goes on under the old one',
+      disaster([1, 2], 'removal', { registry: 'kept', disks: ['old', 'old', 'old'] }),
+      off('mastership/registry/eligibility/restarted.ts', "claim.evidence.kind === 'own'"),
+    ),
+  ),
+  by(
     'one block per height',
     defect(
       'backup-not-frozen',

@@ -357,7 +357,12 @@ describe('limits for clients', () => {
       const head =
         'POST /v1/transactions HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-type: application/cbor\r\n'
       const piece = `${bytes.toString(16)}\r\n${'x'.repeat(bytes)}\r\n`
-      socket.write(`${head}transfer-encoding: chunked\r\n\r\n${piece.repeat(pieces)}0\r\n\r\n`)
+      socket.setNoDelay().write(`${head}transfer-encoding: chunked\r\n\r\n`)
+      // Node joins the pieces that arrive together.
+      for (let sent = 0; sent < pieces && socket.writable; sent++) {
+        await new Promise((resolve) => socket.write(piece, () => setImmediate(resolve)))
+      }
+      socket.write('0\r\n\r\n')
       await closed
       return answer.slice(0, 12)
     }

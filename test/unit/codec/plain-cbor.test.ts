@@ -90,6 +90,8 @@ test.each([
   ['a key twice', 'a260016001'],
   ['a number as key', 'a10101'],
   ['a byte order mark', '64efbbbf61'],
+  ['a byte order mark in a key', 'a164efbbbf6101'],
+  ['a byte order mark in a list in a map', 'a161618164efbbbf61'],
   ['a surrogate', '63eda080'],
   ['an overlong character', '62c080'],
   ['a tag', 'c100'],

@@ -46,11 +46,10 @@ test('[HO3] a process ends with its status although a worker never returns from 
   const ended = runScript(`
     import { openSync } from 'node:fs'
     import { Worker } from 'node:worker_threads'
-    import { exitNow, noteHangingThread } from '${PROGRAM}/end-process.ts'
+    import { exitNow } from '${PROGRAM}/end-process.ts'
     new Worker("process.getBuiltinModule('fs').readFileSync('${never}')", { eval: true })
     // Returns when the worker has opened the pipe.
     openSync('${never}', 'w')
-    noteHangingThread()
     exitNow(74)
   `)
   expect(ended).toMatchObject({ status: 74, stderr: '' })

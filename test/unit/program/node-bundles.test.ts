@@ -16,16 +16,15 @@ const PACKAGES = {
     safe-stable-stringify sonic-boom thread-stream`,
   'log on a terminal': `colorette dateformat end-of-stream fast-copy fast-safe-stringify once pino-abstract-transport
     pino-pretty pump secure-json-parse split2 wrappy`,
-  'a new TLS certificate, also for a renewal while the node runs': `@peculiar/asn1-asym-key @peculiar/asn1-cms
+  'a new TLS certificate, also for a renewal while the node runs': `@peculiar/asn1-cms
     @peculiar/asn1-csr @peculiar/asn1-ecc @peculiar/asn1-pfx @peculiar/asn1-pkcs8 @peculiar/asn1-pkcs9 @peculiar/asn1-rsa
     @peculiar/asn1-schema @peculiar/asn1-x509 @peculiar/asn1-x509-attr @peculiar/asn1-x509-post-quantum @peculiar/utils
-    @peculiar/x509 asn1js pvtsutils pvutils reflect-metadata tslib tsyringe`,
+    @peculiar/x509 asn1js reflect-metadata tslib tsyringe`,
   "a validator: CometBFT's messages, and shares of the key": '@bufbuild/protobuf @noble/curves',
 }
 
 /** The optional sodium-native has native code. So it is not bundled, and a node requires it by name. */
-const OF_SODIUM =
-  'bare-addon-resolve bare-host-parser bare-module-resolve bare-semver require-addon sodium-native which-runtime'
+const OF_SODIUM = 'bare-addon-resolve bare-host-parser bare-module-resolve bare-semver require-addon sodium-native'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-bundles-'))
 const [whole, split] = await Promise.all([writeWholeBundles(folder), writeSplitBundles(folder)]).finally(() =>

@@ -54,11 +54,20 @@ describe('the claim of a restarted process', () => {
     cluster.close(B)
     cluster.register(A)
     cluster.report(A, { ...RESTARTED, ...SHORT })
-    expect(cluster.claim(A, OWN, SHORT)).toMatchObject({ code: 'NOT_ELECTABLE' })
     expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toEqual({ ok: true })
     expect(cluster.registry.recovery).toEqual({
       lastClean: { token: token(1), syncSet: [B], short: [A], lengths: [{ node: B, length: 10 }] },
     })
+  })
+
+  test('[RG2 EL6] that has read the log of its standby, and still has less than it acknowledged, recovers without waiting for that standby', () => {
+    const cluster = foundedCluster()
+    cluster.register(A)
+    cluster.report(A, SHORT)
+    cluster.report(B)
+    expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toMatchObject(WAITS)
+    expect(cluster.claim(A, OWN, SHORT)).toEqual({ ok: true })
+    expect(cluster.registry.recovery?.lastClean).toMatchObject({ short: [A] })
   })
 
   test('[RG2 EL6] that a report of its grown log has overtaken starts no recovery, and its repeat is granted clean', () => {

@@ -5,7 +5,6 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from '
 import { AssertionFailure } from '@baton/shared/base/assert'
 import { BatonError } from '@baton/shared/base/errors'
 import { threadEnvironment } from '../../platform/program/compile-cache.ts'
-import { noteHangingThread } from '../../platform/program/end-process.ts'
 import { PULSE } from '../../platform/program/pulse.ts'
 import { scriptBeside } from '../../platform/program/script-beside.ts'
 import { threadHeap } from '../../platform/program/thread-heap.ts'
@@ -80,10 +79,7 @@ export class FlushThread implements Flusher {
     this.wait()
     if (this.#isConnected && !this.#isBusy && !this.#isGone) this.#ask('close')
     this.wait()
-    if (this.#isBusy) {
-      noteHangingThread()
-      throw tooSlow(this.#folder)
-    }
+    if (this.#isBusy) throw tooSlow(this.#folder)
     this.#isGone = true
     this.#port.close()
     void this.#worker.terminate()

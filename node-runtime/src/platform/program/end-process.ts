@@ -1,6 +1,7 @@
 /** HO3: the end of a process, which waits for nothing without a limit. */
 
 import { existsSync } from 'node:fs'
+import { flushCompileCache } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
@@ -9,15 +10,6 @@ import { isOutputBusy } from './service-output.ts'
 const LAST_OUTPUT_MS = 1_000
 const LOOK_MS = 5
 const SHELL = '/bin/sh'
-/** Requests to the thread pool that a disk or a name server can hold up. */
-const MAY_HANG = /^(FSReq|CloseReq|FileHandleCloseReq|GetAddrInfoReq|GetNameInfoReq)/
-
-let hasHangingThread = false
-
-/** A worker thread does not return from a call of the system. */
-export function noteHangingThread(): void {
-  hasHangingThread = true
-}
 
 /** One step of a stop. Never rejects: after a failure or after `ms`, the stop goes on without it. */
 export async function stopStep(what: string, ms: number, log: Log, step: () => unknown): Promise<void> {
@@ -36,19 +28,19 @@ export async function stopStep(what: string, ms: number, log: Log, step: () => u
 /** Gives the last lines a moment to be written, and ends the process with `process.exitCode`. */
 export async function exitSoon(): Promise<never> {
   const until = performance.now() + LAST_OUTPUT_MS
-  while ((isOutputBusy() || poolMayHang()) && performance.now() < until) await sleep(LOOK_MS)
+  while (isOutputBusy() && performance.now() < until) await sleep(LOOK_MS)
   return exitNow()
 }
 
-/** `process.exit` waits for the thread pool and for workers, also for a read that never returns. A new program in the same process ends all threads at once. */
+/**
+ * `process.exit` waits for the thread pool and for workers, also for a read that never returns, and Node does not tell of every such read. A new program in
+ * the same process ends all threads at once.
+ */
 export function exitNow(status = Number(process.exitCode ?? 0)): never {
-  if ((hasHangingThread || poolMayHang()) && existsSync(SHELL)) {
+  if (existsSync(SHELL)) {
     process.emit('exit', status)
+    flushCompileCache()
     process.execve?.(SHELL, ['sh', '-c', `exit ${status}`], {})
   }
   return process.exit(status)
-}
-
-function poolMayHang(): boolean {
-  return process.getActiveResourcesInfo().some((kind) => MAY_HANG.test(kind))
 }

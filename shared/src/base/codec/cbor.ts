@@ -21,6 +21,16 @@ const ENCODE: EncodeOptions = {
     },
   },
 }
+/** Some decoders drop a byte order mark at the start of a text, and would read another value. No release accepts one. */
+const ENCODE_AGAIN: EncodeOptions = {
+  typeEncoders: {
+    ...ENCODE.typeEncoders,
+    string: (value: string) => {
+      if (value.startsWith('\ufeff')) throw new TypeError('not canonical CBOR')
+      return null
+    },
+  },
+}
 const DECODE: DecodeOptions = {
   strict: true,
   allowIndefinite: false,
@@ -66,7 +76,9 @@ export function decodeAny(bytes: Uint8Array, values: number): Decoded {
   if (hasMoreValues(bytes, values)) return { ok: false, why: `more than ${values} values` }
   try {
     const value: unknown = decode(bytes, DECODE)
-    return sameBytes(encode(value, ENCODE), bytes) ? { ok: true, value } : { ok: false, why: 'not canonical CBOR' }
+    return sameBytes(encode(value, ENCODE_AGAIN), bytes)
+      ? { ok: true, value }
+      : { ok: false, why: 'not canonical CBOR' }
   } catch (error) {
     return { ok: false, why: messageOf(error) }
   }

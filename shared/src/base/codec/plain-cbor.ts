@@ -177,7 +177,7 @@ function readText(input: Input, length: number): string | undefined {
   }
   try {
     const text = decoder.decode(bytes.subarray(at, at + length))
-    // `cborg` drops a byte order mark.
+    // `decodeAny` refuses a byte order mark.
     return text.startsWith('\ufeff') ? undefined : text
   } catch {
     return undefined

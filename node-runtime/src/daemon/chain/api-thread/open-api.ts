@@ -11,7 +11,6 @@ import { mainThreadOf } from '../../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../api/node-service.ts'
 import type { Stale } from '../../../api/stale.ts'
 import { threadEnvironment } from '../../../platform/program/compile-cache.ts'
-import { noteHangingThread } from '../../../platform/program/end-process.ts'
 import { PULSE } from '../../../platform/program/pulse.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import type { Address } from '../../../platform/sockets/address.ts'
@@ -41,7 +40,6 @@ interface Services {
 const STALE_LOOK_MS = 250
 /** For this long after a suspicion, the search index leaves the processors to the takeover. */
 const TAKEOVER_MS = 1_000
-const END_MS = 4_000
 
 export function openApi(node: Node, { status, transactions, disk, repair }: Services): Api {
   const { config, log, metrics, refusals, work, carried, slices, state, fail } = node
@@ -166,12 +164,9 @@ export async function startApiThread(
   const broken = new Promise<never>((_, reject) => worker.on('error', reject))
   const ended = new Promise((resolve) => worker.once('exit', resolve))
   async function stop(): Promise<void> {
-    // A file system that hangs keeps the thread from ending.
-    const late = setTimeout(noteHangingThread, END_MS).unref()
     // The end of the thread closes whatever it could not close itself.
     await Promise.race([apiThread.close(), ended]).catch(() => undefined)
     await worker.terminate()
-    clearTimeout(late)
   }
   try {
     const address = await Promise.race([apiThread.open(settings, PULSE.memory), broken])
@@ -180,7 +175,6 @@ export async function startApiThread(
       threadId: worker.threadId,
       hangs(sentence, where) {
         void mainThread.log('error', { event: 'thread-hangs', where }, sentence)
-        noteHangingThread()
         fail(new AssertionFailure(sentence))
       },
     })

@@ -2,7 +2,6 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { DEFAULT_LIMITS } from '../../../platform/memory-budget.ts'
-import { noteHangingThread } from '../../../platform/program/end-process.ts'
 import { threadHeap } from '../../../platform/program/thread-heap.ts'
 import { ENTRY, type Library, packed } from './libraries.ts'
 import { type Admitted, opensslPool, type Pool } from './pool.ts'
@@ -141,7 +140,6 @@ class Thread {
     clearInterval(this.#watch!)
     this.#watch = null
     if (this.waiting === 0) return
-    noteHangingThread()
     this.#worker.unref()
     void this.#worker.terminate()
     this.#failed()

@@ -81,7 +81,7 @@ const usedMembers: Plugin = {
   },
 }
 
-/** The page hashes little, and leaves all CBOR to `cborg`. Canonical CBOR has no floats, so their code is left out. */
+/** The page hashes little, and leaves all CBOR to `cborg`. Canonical CBOR has no floats, so their code is left out, as is its second, faster encoder. */
 const smallCbor: Plugin = {
   name: 'small-cbor',
   setup({ onLoad }) {
@@ -90,6 +90,9 @@ const smallCbor: Plugin = {
         /(function (?:read|encode|decode)Float\d\d) .*?^\}/gms,
         "$1() { throw new Error('not canonical CBOR') }",
       ),
+    }))
+    onLoad({ filter: /cborg.lib.encode\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll('if (canDirectEncode(options))', 'if (false)'),
     }))
     onLoad({ filter: /plain-cbor\.ts$/ }, () => ({
       contents: 'export const encodePlain = () => null, decodePlain = () => undefined',

@@ -15,7 +15,9 @@ export const RECOVERS_AFTER_RESTART = 'it has restarted, and may lack entries of
 /** Whether the claim asks for a recovery, or needs one because its process has come back with less log than it had acknowledged (EL6). */
 export function needsRecovery(registry: FoundedRegistry, hearing: Hearing, claim: Claim): boolean {
   if (saysItMustResync(hearing, claim.node)) return false
-  return claim.recover === true || (claim.restarted === true && logRefusal(registry, hearing, claim) !== null)
+  // A restarted master is current once it has read the logs of its sync set, but those disks may be as old as its own.
+  const mayBeOld = claim.restarted === true || claim.evidence.kind === 'own'
+  return claim.recover === true || (mayBeOld && logRefusal(registry, hearing, claim) !== null)
 }
 
 /** Why such a claim must wait; null when it need not. */
@@ -32,7 +34,8 @@ export function restartRefusal(
   })
   const waits = (why: string) => refusal('NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
   if (isOvertaken(registry, hearing, claim, context)) return waits('its log has grown since this claim')
-  if (heir !== undefined) return waits(`${heir} can take over without a recovery`)
+  // A current master has read the log of each heir, so none has what it lacks.
+  if (heir !== undefined && claim.restarted === true) return waits(`${heir} can take over without a recovery`)
   const needsWord = policy.recovery === 'operator' || (claim.signs === true && claim.fences !== true)
   if (fenced !== null || !needsWord) return null
   return waits('waits for the rest of the sync set, or for an operator to confirm that those hosts are fenced')

@@ -26,7 +26,7 @@ export function registerBeforeFounding(
 ): RegistryStep {
   const added = registerNode(state, member)
   if (added.rejected !== undefined) return added
-  const { founder, generation, version } = added.state.registry
+  const { founder, generation, version } = state.registry
   const registry = { ...added.state.registry, version: (version + 1) as Version, founding: { nonce, firstNodes } }
   const noted = followedBy(added, stepOf({ ...state, registry }, { write: [{ kind: 'cluster', registry }] }))
   const isFounder = member.node === founder
