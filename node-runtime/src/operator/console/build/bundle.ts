@@ -86,13 +86,17 @@ const smallCbor: Plugin = {
   name: 'small-cbor',
   setup({ onLoad }) {
     onLoad({ filter: /cborg.lib.7float\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(
-        /(function (?:read|encode|decode)Float\d\d) .*?^\}/gms,
-        "$1() { throw new Error('not canonical CBOR') }",
-      ),
+      contents: readFileSync(path, 'utf8')
+        .replace(
+          /(function (?:(?:read|encode|decode)Float\d\d|majorSevenBytes)) .*?^\}/gms,
+          "$1() { throw new Error('not canonical CBOR') }",
+        )
+        .replace(/^ +let decoded\n.*?^ {2}\}/ms, 'encodeFloat16() }'),
     }))
     onLoad({ filter: /cborg.lib.encode\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replaceAll('if (canDirectEncode(options))', 'if (false)'),
+      contents: readFileSync(path, 'utf8')
+        .replaceAll('if (canDirectEncode(options))', 'if (false)')
+        .replace(/^export const rfc8949EncodeOptions = /m, '$&/* @__PURE__ */ '),
     }))
     onLoad({ filter: /plain-cbor\.ts$/ }, () => ({
       contents: 'export const encodePlain = () => null, decodePlain = () => undefined',
