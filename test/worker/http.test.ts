@@ -119,6 +119,7 @@ describe('reading', () => {
     expect(await (await view(CLUSTERS[9])).json()).toEqual({
       cluster: CLUSTERS[9],
       state: null,
+      awaited: [],
       heard: [],
       running: { version: VERSION, authorityKey: (await keyOf('authority')).publicKey },
     })
