@@ -1,29 +1,9 @@
-// Pays once, however often it is run. Needs only Java 17. docs/formats/signing.md specifies the bytes.
+// Pays once, however often it is run. Needs only Java 25. docs/formats/signing.md specifies the bytes.
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.math.BigInteger;
-import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.KeyFactory;
-import java.security.MessageDigest;
+import module java.base;
+import module java.net.http;
 import java.security.Signature;
-import java.security.spec.EdECPrivateKeySpec;
-import java.security.spec.NamedParameterSpec;
-import java.text.Normalizer;
-import java.util.*;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 
 public class Pay {
     static final int ATTEMPT_SECONDS = 5, CALL_SECONDS = 60;
@@ -71,7 +51,7 @@ public class Pay {
     String pay(Map<?, ?> key, List<Object> action) throws Exception {
         var seed = new EdECPrivateKeySpec(NamedParameterSpec.ED25519, Base64.getUrlDecoder().decode((String) key.get("d")));
         var sender = Base64.getUrlDecoder().decode((String) key.get("x"));
-        var status = call("/v1/status", null, answer -> true);
+        var status = call("/v1/status", null, _ -> true);
         var genesis = HexFormat.of().parseHex((String) status.get("genesis"));
         long until = Long.parseLong((String) status.get("height")) + 10_000;
         var signed = cbor(List.of("baton-tx/2", status.get("network"), genesis, sender, UUID.randomUUID().toString(), until, List.of(action)));
@@ -84,14 +64,14 @@ public class Pay {
         System.arraycopy(signer.sign(), 0, bytes, signed.length, 64);
 
         // The same bytes execute once, so every attempt sends these.
-        var receipt = (Map<?, ?>) call("/v1/transactions", bytes, answer -> true).get("receipt");
+        var receipt = (Map<?, ?>) call("/v1/transactions", bytes, _ -> true).get("receipt");
         if (receipt.get("ok").equals("true")) return "paid" + place(receipt);
         if (!receipt.get("code").equals("ALREADY_EXECUTED")) throw new Refused(receipt.get("code") + ": " + receipt.get("why"));
 
         // An earlier run has paid, with other bytes. The reference leads to its receipt.
         var path = URLEncoder.encode("reference/" + key.get("x") + "/" + action.get(5), UTF_8);
         var used = (Map<?, ?>) call("/v1/query?path=" + path, null, answer -> answer.get("value") != null).get("value");
-        return "paid before" + place((Map<?, ?>) call("/v1/transactions/" + used.get("transaction"), null, answer -> true).get("receipt"));
+        return "paid before" + place((Map<?, ?>) call("/v1/transactions/" + used.get("transaction"), null, _ -> true).get("receipt"));
     }
 
     static String place(Map<?, ?> receipt) {
@@ -102,7 +82,7 @@ public class Pay {
     Map<?, ?> call(String path, byte[] body, Predicate<Map<?, ?>> isGood) throws Exception {
         long began = System.nanoTime();
         while (true) {
-            var request = HttpRequest.newBuilder(URI.create(urls.get(0) + path));
+            var request = HttpRequest.newBuilder(URI.create(urls.getFirst() + path));
             if (token != null) request.header("Authorization", "Bearer " + token);
             if (body != null) request.header("Content-Type", "application/cbor").POST(HttpRequest.BodyPublishers.ofByteArray(body));
             // The time limit of a request would end with the headers of its answer.
@@ -120,7 +100,7 @@ public class Pay {
                 sent.cancel(true);
                 why = error.toString();
             }
-            System.err.println(urls.get(0) + ": " + why);
+            System.err.println(urls.getFirst() + ": " + why);
             if (System.nanoTime() - began > TimeUnit.SECONDS.toNanos(CALL_SECONDS)) throw new TimeoutException("no node has answered");
             Collections.rotate(urls, -1);
             Thread.sleep(200);
@@ -128,14 +108,19 @@ public class Pay {
     }
 
     static byte[] cbor(Object value) {
-        if (value == null) return new byte[] {(byte) 0xf6};
-        if (value instanceof Boolean flag) return new byte[] {(byte) (flag ? 0xf5 : 0xf4)};
-        if (value instanceof Long number) return item(0, number, new byte[0]);
-        if (value instanceof byte[] bytes) return item(2, bytes.length, bytes);
-        if (value instanceof String text) return item(3, text.getBytes(UTF_8).length, text.getBytes(UTF_8));
-        var items = new ByteArrayOutputStream();
-        for (var each : (List<?>) value) items.writeBytes(cbor(each));
-        return item(4, ((List<?>) value).size(), items.toByteArray());
+        return switch (value) {
+            case null -> new byte[] {(byte) 0xf6};
+            case Boolean flag -> new byte[] {(byte) (flag ? 0xf5 : 0xf4)};
+            case Long number -> item(0, number, new byte[0]);
+            case byte[] bytes -> item(2, bytes.length, bytes);
+            case String text -> item(3, text.getBytes(UTF_8).length, text.getBytes(UTF_8));
+            case List<?> list -> {
+                var items = new ByteArrayOutputStream();
+                for (var each : list) items.writeBytes(cbor(each));
+                yield item(4, list.size(), items.toByteArray());
+            }
+            default -> throw new IllegalArgumentException(value + " cannot be encoded");
+        };
     }
 
     static byte[] item(int major, long number, byte[] content) {

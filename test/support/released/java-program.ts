@@ -6,5 +6,5 @@ export const JAVA_PROGRAM = 'ReleasedProgram'
 
 /** Compiles with the library of this checkout. */
 export async function compileJavaProgram(source: string, folder: string): Promise<void> {
-  await run(folder, 'javac', '--release', '17', '-cp', await classPath(), '-d', folder, source)
+  await run(folder, 'javac', '--release', '25', '-cp', await classPath(), '-d', folder, source)
 }

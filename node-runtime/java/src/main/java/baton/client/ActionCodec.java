@@ -48,32 +48,35 @@ final class ActionCodec {
   }
 
   private void write(Action action) {
-    if (action instanceof Pay a) item("pay").account("to", a.to()).number("amount", a.amount(), 1).assetOrNull(a.asset()).party(a.from()).later(a.reference());
-    else if (action instanceof Issue a) item("issue").asset(a.asset()).account("to", a.to()).number("amount", a.amount(), 1).later(a.reference());
-    else if (action instanceof Redeem a) item("redeem").asset(a.asset()).number("amount", a.amount(), 1).party(a.from()).later(a.reference());
-    else if (action instanceof Asset a) item("asset").asset(a.asset()).number("limit", a.limit(), 0).later(decimals(a.decimals())).later(group(a.recovery()));
-    else if (action instanceof Put a) item("put").record(a.key()).value(a.value()).versionOrNull(a.ifVersion());
-    else if (action instanceof Give a) item("give").record(a.key()).writers(a.writers()).later(group(a.recovery()));
-    else if (action instanceof Countersign a) item("countersign").record(a.key()).number("version", a.version(), 1);
-    else if (action instanceof Require a) item("require").item(recordKey(a.key())).number("version", a.version(), 0);
-    else if (action instanceof Reserve a) item("reserve").namespace(a.namespace()).member(a.member());
-    else if (action instanceof Once a) item("once").since(3).item(given("reference", a.reference())).hash("content", a.content());
-    else if (action instanceof Admit a) item("admit").member(a.member()).account("key", a.key()).item(a.agent());
-    else if (action instanceof Expel a) item("expel").member(a.member()).account("key", a.key());
-    else if (action instanceof ReplaceMinter a) item("replace-minter").account("to", a.to());
-    else if (action instanceof Set a) item("set").item(setting(a.setting())).since(a.setting().equals("member-units") ? 3 : 2).number("value", a.value(), 0);
-    else if (action instanceof Freeze a) item("freeze").since(3).account("key", a.key()).accountOrNull(a.successor());
-    else if (action instanceof Unfreeze a) item("unfreeze").since(3).account("key", a.key());
-    else if (action instanceof Entrust a) item("entrust").since(3).account("key", a.key()).memberOrNull(a.member());
-    else if (action instanceof MoveBalance a) item("move-balance").since(3).account("from", a.from()).account("to", a.to()).assetOrNull(a.asset());
-    else if (action instanceof MoveRecord a) item("move-record").since(3).record(a.key()).account("from", a.from()).account("to", a.to());
-    else if (action instanceof Propose a) item("propose").proposed(a.actions()).number("until", a.until(), 0);
-    else if (action instanceof Approve a) item("approve").hash("proposal", a.proposal());
-    else if (action instanceof Withdraw a) item("withdraw").hash("proposal", a.proposal());
-    else if (action instanceof Call a) item("call").since(4).item(matching("name", a.name(), CALL_NAME)).arguments(a.arguments());
-    else if (action instanceof Transfer a) item("transfer").account("to", a.to()).number("amount", a.amount(), 1).number("sequence", a.sequence(), 0).accounts.add(null);
-    else if (action instanceof Mint a) item("mint").account("to", a.to()).number("amount", a.amount(), 1);
-    else throw new IllegalArgumentException(action + " cannot be signed");
+    switch (action) {
+      case Pay a -> item("pay").account("to", a.to()).number("amount", a.amount(), 1).assetOrNull(a.asset()).party(a.from()).later(a.reference());
+      case Issue a -> item("issue").asset(a.asset()).account("to", a.to()).number("amount", a.amount(), 1).later(a.reference());
+      case Redeem a -> item("redeem").asset(a.asset()).number("amount", a.amount(), 1).party(a.from()).later(a.reference());
+      case Asset a -> item("asset").asset(a.asset()).number("limit", a.limit(), 0).later(decimals(a.decimals())).later(group(a.recovery()));
+      case Put a -> item("put").record(a.key()).value(a.value()).versionOrNull(a.ifVersion());
+      case Give a -> item("give").record(a.key()).writers(a.writers()).later(group(a.recovery()));
+      case Countersign a -> item("countersign").record(a.key()).number("version", a.version(), 1);
+      case Require a -> item("require").item(recordKey(a.key())).number("version", a.version(), 0);
+      case Reserve a -> item("reserve").namespace(a.namespace()).member(a.member());
+      case Once a -> item("once").since(3).item(given("reference", a.reference())).hash("content", a.content());
+      case Admit a -> item("admit").member(a.member()).account("key", a.key()).item(a.agent());
+      case Expel a -> item("expel").member(a.member()).account("key", a.key());
+      case ReplaceMinter a -> item("replace-minter").account("to", a.to());
+      case Set a -> item("set").item(setting(a.setting())).since(a.setting().equals("member-units") ? 3 : 2).number("value", a.value(), 0);
+      case Freeze a -> item("freeze").since(3).account("key", a.key()).accountOrNull(a.successor());
+      case Unfreeze a -> item("unfreeze").since(3).account("key", a.key());
+      case Entrust a -> item("entrust").since(3).account("key", a.key()).memberOrNull(a.member());
+      case MoveBalance a -> item("move-balance").since(3).account("from", a.from()).account("to", a.to()).assetOrNull(a.asset());
+      case MoveRecord a -> item("move-record").since(3).record(a.key()).account("from", a.from()).account("to", a.to());
+      case Propose a -> item("propose").proposed(a.actions()).number("until", a.until(), 0);
+      case Approve a -> item("approve").hash("proposal", a.proposal());
+      case Withdraw a -> item("withdraw").hash("proposal", a.proposal());
+      case Call a -> item("call").since(4).item(matching("name", a.name(), CALL_NAME)).arguments(a.arguments());
+      case Transfer a -> item("transfer").account("to", a.to()).number("amount", a.amount(), 1).number("sequence", a.sequence(), 0).accounts.add(null);
+      case Mint a -> item("mint").account("to", a.to()).number("amount", a.amount(), 1);
+      case Seal _, OfMembers _ -> throw new IllegalArgumentException(action + " cannot be signed");
+      case null -> throw new IllegalArgumentException("null cannot be signed");
+    }
   }
 
   /** An action that this library does not know whole must not pass for a harmless one. */

@@ -60,6 +60,7 @@ public final class BatonClient implements AutoCloseable {
 
   private final Genesis genesis;
   private final Nodes nodes;
+  private final List<HttpClient> httpClients;
   private final Notices notices;
   private final SealedRecords sealedRecords;
   /** No state is accepted that is older than one that was returned before. */
@@ -86,6 +87,7 @@ public final class BatonClient implements AutoCloseable {
       Supplier<String> token = given.token != null ? given.token : () -> cluster == null || isPlain || needsProof && given.tls != null ? null : cluster.token();
       return new Node(url, http, token, genesis.suspectAfterMs);
     }).toList();
+    httpClients = List.copyOf(clients.values());
     nodes = new Nodes(all, genesis, given.attemptMs, given.retryForMs);
     notices = new Notices(trust, nodes, Http.THREADS);
     sealedRecords = new SealedRecords(this, genesis.hash());
@@ -368,10 +370,12 @@ public final class BatonClient implements AutoCloseable {
     return sealedRecords;
   }
 
-  /** Ends the calls and subscriptions that run. The outcome of a transaction that was on its way is unknown. */
+  /** Ends the calls and subscriptions that run, and the connections. The outcome of a transaction that was on its way is unknown. */
   @Override
   public void close() {
     nodes.close();
+    // This does not wait. Each call cancels its own requests, and so reports that the client is closed, not that a node has failed.
+    httpClients.forEach(HttpClient::shutdown);
   }
 
   private <T> T prove(Stale stale, BiFunction<Prover, Nodes.Attempt, T> work) {

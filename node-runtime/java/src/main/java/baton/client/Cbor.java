@@ -40,32 +40,36 @@ final class Cbor {
   }
 
   private static void write(ByteArrayOutputStream out, Object value) {
-    if (value == null) {
-      out.write(0xf6);
-    } else if (value instanceof Boolean flag) {
-      out.write(flag ? 0xf5 : 0xf4);
-    } else if (value instanceof Long || value instanceof Integer) {
-      long number = ((Number) value).longValue();
-      if (number > LARGEST || number < -LARGEST) throw new IllegalArgumentException(number + " has more than 53 bits");
-      head(out, number < 0 ? 1 : 0, number < 0 ? -1 - number : number);
-    } else if (value instanceof byte[] || value instanceof String) {
-      byte[] content = value instanceof String text ? Bytes.utf8(text) : (byte[]) value;
-      head(out, value instanceof String ? 3 : 2, content.length);
-      out.writeBytes(content);
-    } else if (value instanceof List<?> items) {
-      head(out, 4, items.size());
-      for (Object item : items) write(out, item);
-    } else if (value instanceof Map<?, ?> map) {
-      var sorted = new TreeMap<byte[], Object>(Arrays::compareUnsigned);
-      map.forEach((name, item) -> sorted.put(encode(name), item));
-      head(out, 5, sorted.size());
-      sorted.forEach((name, item) -> {
-        out.writeBytes(name);
-        write(out, item);
-      });
-    } else {
-      throw new IllegalArgumentException("a " + value.getClass().getSimpleName() + " cannot be encoded");
+    switch (value) {
+      case null -> out.write(0xf6);
+      case Boolean flag -> out.write(flag ? 0xf5 : 0xf4);
+      case Long _, Integer _ -> {
+        long number = ((Number) value).longValue();
+        if (number > LARGEST || number < -LARGEST) throw new IllegalArgumentException(number + " has more than 53 bits");
+        head(out, number < 0 ? 1 : 0, number < 0 ? -1 - number : number);
+      }
+      case byte[] bytes -> string(out, 2, bytes);
+      case String text -> string(out, 3, Bytes.utf8(text));
+      case List<?> items -> {
+        head(out, 4, items.size());
+        for (Object item : items) write(out, item);
+      }
+      case Map<?, ?> map -> {
+        var sorted = new TreeMap<byte[], Object>(Arrays::compareUnsigned);
+        map.forEach((name, item) -> sorted.put(encode(name), item));
+        head(out, 5, sorted.size());
+        sorted.forEach((name, item) -> {
+          out.writeBytes(name);
+          write(out, item);
+        });
+      }
+      default -> throw new IllegalArgumentException("a " + value.getClass().getSimpleName() + " cannot be encoded");
     }
+  }
+
+  private static void string(ByteArrayOutputStream out, int major, byte[] content) {
+    head(out, major, content.length);
+    out.writeBytes(content);
   }
 
   private static void head(ByteArrayOutputStream out, int major, long number) {

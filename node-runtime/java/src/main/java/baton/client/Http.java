@@ -16,19 +16,10 @@ import javax.net.ssl.SSLContext;
 
 /** The JDK's HTTP client, and what the settings of the JVM make it do. */
 final class Http {
-  static final Executor THREADS = Executors.newCachedThreadPool(work -> {
-    var thread = new Thread(work, "baton-client");
-    thread.setDaemon(true);
-    return thread;
-  });
+  static final Executor THREADS = Executors.newCachedThreadPool(Thread.ofPlatform().name("baton-client").daemon().factory());
   private static final Pattern LOOPBACK = Pattern.compile("(?i)127(\\.\\d{1,3}){3}|\\[::1\\]|(.+\\.)?localhost");
   private static final String RESEND = "jdk.httpclient.enableAllMethodRetry";
   private static final boolean RESENDS_AT_START = isSet(RESEND);
-
-  /** Java 17 cannot close an HttpClient, whose thread ends only when it is collected. So clients without their own TLS or proxy share one. */
-  private static final class Shared {
-    static final HttpClient CLIENT = builder().build();
-  }
 
   private Http() {}
 
@@ -40,13 +31,11 @@ final class Http {
         .anyMatch(one -> one.address() instanceof InetSocketAddress at && !LOOPBACK.matcher(at.getHostString()).matches());
   }
 
-  /** Each may be null. */
+  /** Each may be null. The caller shuts the client down. */
   static HttpClient client(SSLContext tls, ProxySelector proxy) {
-    if (tls == null && proxy == null) return Shared.CLIENT;
-    var builder = builder();
+    var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Duration.ofSeconds(2)).executor(THREADS);
     if (tls != null) builder.sslContext(tls);
-    if (proxy != null) builder.proxy(proxy);
-    return builder.build();
+    return builder.proxy(proxy == null ? HttpClient.Builder.NO_PROXY : proxy).build();
   }
 
   /**
@@ -55,11 +44,6 @@ final class Http {
    */
   static boolean resends() {
     return RESENDS_AT_START || isOn(System.getProperty(RESEND));
-  }
-
-  private static HttpClient.Builder builder() {
-    return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).connectTimeout(Duration.ofSeconds(2))
-        .executor(THREADS);
   }
 
   /** As the JDK reads it: from the system properties, or else from its own file. */

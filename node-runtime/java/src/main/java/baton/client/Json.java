@@ -1,16 +1,17 @@
 package baton.client;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Reads JSON as plain data. A number that is not whole, or has more than 53 bits, becomes a Double. */
 final class Json {
-  private static final JsonFactory FACTORY = JsonFactory.builder().disable(JsonFactory.Feature.INTERN_FIELD_NAMES).build();
+  private static final JsonFactory FACTORY = JsonFactory.builder().disable(JsonFactory.Feature.INTERN_PROPERTY_NAMES).build();
   private static final int VALUES_MAX = 6_000_000;
   private static final int LEVELS_MAX = 128;
 
@@ -22,17 +23,17 @@ final class Json {
   }
 
   static Value parse(byte[] bytes) {
-    try (JsonParser parser = FACTORY.createParser(bytes)) {
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), bytes)) {
       Object value = new Json(parser).read(parser.nextToken(), 0);
       if (parser.nextToken() != null) throw Value.malformed("JSON goes on after its end");
       return new Value(value, true, "JSON");
-    } catch (IOException error) {
+    } catch (JacksonException _) {
       // The message of the parser quotes the text, which may be a private key.
       throw Value.malformed("it is not JSON");
     }
   }
 
-  private Object read(JsonToken token, int level) throws IOException {
+  private Object read(JsonToken token, int level) {
     if (token == null) throw Value.malformed("JSON ends early");
     if (++values > VALUES_MAX || level > LEVELS_MAX) throw Value.malformed("JSON has too many values");
     switch (token) {
@@ -42,7 +43,7 @@ final class Json {
         return Collections.unmodifiableList(items);
       case START_OBJECT:
         var fields = new LinkedHashMap<String, Object>();
-        for (String name; (name = parser.nextFieldName()) != null; ) fields.put(name, read(parser.nextToken(), level + 1));
+        for (String name; (name = parser.nextName()) != null; ) fields.put(name, read(parser.nextToken(), level + 1));
         return Collections.unmodifiableMap(fields);
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT:
         double number = parser.getDoubleValue();
@@ -53,7 +54,7 @@ final class Json {
       case VALUE_NULL:
         return null;
       default:
-        return parser.getText();
+        return parser.getString();
     }
   }
 }

@@ -126,7 +126,7 @@ final class Keys {
     if (one.node != null) {
       List<Account> keys = arbiters.get(one.member).get(one.node);
       boolean isTaken = arbiters.get(one.member).values().stream().anyMatch(others -> others.contains(one.to));
-      return keys != null && one.sequence == keys.size() && keys.get(keys.size() - 1).equals(one.from) && !isTaken;
+      return keys != null && one.sequence == keys.size() && keys.getLast().equals(one.from) && !isTaken;
     }
     List<Account> ended = rotated.get(one.member);
     boolean isTaken = everAuthority().contains(one.to) || owners.values().stream().anyMatch(keys -> keys.contains(one.to));

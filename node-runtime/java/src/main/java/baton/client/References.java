@@ -45,13 +45,18 @@ final class References {
   }
 
   static String of(Action action) {
-    return action instanceof Pay a ? a.reference() : action instanceof Issue a ? a.reference() : action instanceof Redeem a ? a.reference()
-        : action instanceof Once a ? a.reference() : null;
+    return switch (action) {
+      case Pay a -> a.reference();
+      case Issue a -> a.reference();
+      case Redeem a -> a.reference();
+      case Once a -> a.reference();
+      case null, default -> null;
+    };
   }
 
   /** The action whose reference stands for all of these, or null. */
   static Action ofAll(List<Action> actions) {
-    Action last = actions.get(actions.size() - 1);
+    Action last = actions.getLast();
     return of(last) != null && (actions.size() == 1 || last instanceof Once) ? last : null;
   }
 
@@ -67,9 +72,12 @@ final class References {
   }
 
   private static Action changed(Action action, String reference, boolean keepsPayer) {
-    if (action instanceof Pay a) return new Pay(a.to(), a.amount(), a.asset(), keepsPayer ? a.from() : null, reference);
-    if (action instanceof Redeem a) return new Redeem(a.asset(), a.amount(), keepsPayer ? a.from() : null, reference);
-    return action instanceof Issue a ? new Issue(a.asset(), a.to(), a.amount(), reference) : action;
+    return switch (action) {
+      case Pay a -> new Pay(a.to(), a.amount(), a.asset(), keepsPayer ? a.from() : null, reference);
+      case Redeem a -> new Redeem(a.asset(), a.amount(), keepsPayer ? a.from() : null, reference);
+      case Issue a -> new Issue(a.asset(), a.to(), a.amount(), reference);
+      default -> action;
+    };
   }
 
   /** The receipt as the caller's actions alone would have it, without the {@code once} that was added to them. */

@@ -31,7 +31,7 @@ final class SharedAddress {
   }
 
   private synchronized long lateMs(int kind) {
-    return Math.max(LATE_MS_MIN, Math.min(LATE_MS_MAX, 2 * usualMs[kind]));
+    return Math.clamp(2 * usualMs[kind], LATE_MS_MIN, LATE_MS_MAX);
   }
 
   private synchronized void took(int kind, long ms) {

@@ -1,6 +1,5 @@
 package baton.client;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.lang.reflect.RecordComponent;
 import java.time.Instant;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /** Between the library's types and the JSON of the HTTP API, so that tests can compare the two libraries. */
 final class Shown {
@@ -47,7 +47,7 @@ final class Shown {
   }
 
   static String json(Object plain) {
-    if (plain instanceof String text) return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+    if (plain instanceof String text) return '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
     if (plain instanceof List<?> list) return list.stream().map(Shown::json).collect(Collectors.joining(",", "[", "]"));
     if (!(plain instanceof Map<?, ?> map)) return String.valueOf(plain);
     return map.entrySet().stream().map(one -> json(one.getKey()) + ":" + json(one.getValue())).collect(Collectors.joining(",", "{", "}"));

@@ -72,6 +72,19 @@ class SurroundingsTest {
   }
 
   @Test
+  void aClosedClientEndsItsThread() throws IOException, InterruptedException {
+    var before = Thread.getAllStackTraces().keySet();
+    var client = answered(503, "").build();
+    assertThrows(OutcomeUnknownException.class, () -> client.submit(BYTES));
+    var own = Thread.getAllStackTraces().keySet().stream().filter(one -> !before.contains(one) && one.getName().startsWith("HttpClient")).toList();
+    assertEquals(1, own.size());
+    client.close();
+    assertTrue(own.getFirst().join(Duration.ofSeconds(30)));
+    // The client is still in use here, so the collector has not ended the thread.
+    assertEquals("STOPPED", assertThrows(UnavailableException.class, () -> client.state("0".repeat(64))).code());
+  }
+
+  @Test
   void aLogThatFailsDoesNotHideAnUnknownOutcome() throws IOException {
     LOG.setFilter(record -> {
       throw new IllegalArgumentException("the log fails");

@@ -120,12 +120,13 @@ class Statement implements SmartLifecycle {
   }
 
   private void book(Transaction transaction, Effect effect) {
-    Action action = effect.action();
-    if (action instanceof Action.Pay pay && asset.equals(pay.asset())) book(transaction, pay.from(), pay.to(), pay.amount(), pay.reference());
-    if (action instanceof Action.Issue issue && asset.equals(issue.asset())) book(transaction, null, issue.to(), issue.amount(), issue.reference());
-    if (action instanceof Action.Redeem redeem && asset.equals(redeem.asset())) book(transaction, redeem.from(), null, redeem.amount(), redeem.reference());
-    if (action instanceof Action.MoveBalance move && asset.equals(move.asset()) && effect.data() instanceof Map<?, ?> data) {
-      book(transaction, move.from(), move.to(), (Long) data.get("amount"), null);
+    switch (effect.action()) {
+      case Action.Pay pay when asset.equals(pay.asset()) -> book(transaction, pay.from(), pay.to(), pay.amount(), pay.reference());
+      case Action.Issue issue when asset.equals(issue.asset()) -> book(transaction, null, issue.to(), issue.amount(), issue.reference());
+      case Action.Redeem redeem when asset.equals(redeem.asset()) -> book(transaction, redeem.from(), null, redeem.amount(), redeem.reference());
+      case Action.MoveBalance move when asset.equals(move.asset()) && effect.data() instanceof Map<?, ?> data ->
+          book(transaction, move.from(), move.to(), (Long) data.get("amount"), null);
+      default -> {}
     }
   }
 
