@@ -1,8 +1,7 @@
 """Pays once, however often it is run: python3 pay.py NODE,NODE,... KEY-FILE ACCOUNT AMOUNT ASSET REFERENCE [GENESIS-FILE]
 
-With genesis, it proves the receipt. Needs Python 3.9, the package cryptography, and proof.py. docs/formats/signing.md specifies the bytes.
+With genesis, it proves the receipt. Needs Python 3.15, the package cryptography, and proof.py. docs/formats/signing.md specifies the bytes.
 """
-import base64
 import hashlib
 import http.client
 import itertools
@@ -75,7 +74,7 @@ def key_of(account):
             check ^= factor if top >> bit & 1 else 0
     if not text.startswith('baton1') or len(words) != 58 or -1 in words or check != 0x2BC830A3 or words[51] & 15:
         raise ValueError('the account is mistyped')
-    return (int(''.join(f'{word:05b}' for word in words[:52]), 2) >> 4).to_bytes(32, 'big')
+    return (int(''.join(f'{word:05b}' for word in words[:52]), 2) >> 4).to_bytes(32)
 
 
 def proven(nodes, trust, wanted, sender, action):
@@ -97,8 +96,8 @@ def proven(nodes, trust, wanted, sender, action):
 
 
 def pay(nodes, key, action, trust):
-    private = Ed25519PrivateKey.from_private_bytes(base64.urlsafe_b64decode(key['d'] + '='))
-    sender = base64.urlsafe_b64decode(key['x'] + '=')
+    private = Ed25519PrivateKey.from_private_bytes(unbase64(key['d']))
+    sender = unbase64(key['x'])
     status = nodes.call('/v1/status')
     network, genesis = (trust.genesis['network'], trust.hash) if trust else (status['network'], bytes.fromhex(status['genesis']))
     signed = cbor(['baton-tx/2', network, genesis, sender, secrets.token_hex(12), status['height'] + 10_000, [action]])
@@ -121,6 +120,8 @@ def pay(nodes, key, action, trust):
 
 def main():
     try:
+        if sys.version_info < (3, 15):
+            raise ValueError('this Python is older than 3.15')
         addresses, key_file, account, amount, asset, reference, *genesis_file = sys.argv[1:]
         if len(genesis_file) > 1:
             raise ValueError('there are too many arguments')

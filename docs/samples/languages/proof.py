@@ -3,9 +3,10 @@
 It reads no notices of owners and no continuations. So it refuses what a new key of an owner, an arbiter node or the authority has signed, and does not
 know that a key was retired or a block given up. The libraries for Java and TypeScript do.
 """
-import base64
 import hashlib
+import itertools
 import json
+from base64 import urlsafe_b64decode as unbase64
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
@@ -28,16 +29,12 @@ def sha256(data):
     return hashlib.sha256(data).digest()
 
 
-def unbase64(text):
-    return base64.urlsafe_b64decode(text + '==')
-
-
 def cbor(value):
     def head(major, number):
         if number < 24:
             return bytes([major << 5 | number])
         power = next(power for power in range(4) if number < 1 << (8 << power))
-        return bytes([major << 5 | 24 + power]) + number.to_bytes(1 << power, 'big')
+        return bytes([major << 5 | 24 + power]) + number.to_bytes(1 << power)
 
     if value is None:
         return b'\xf6'
@@ -61,7 +58,7 @@ def decode(data):
             return {20: False, 21: True, 22: None}[number], at
         if number >= 24:
             size = 1 << number - 24
-            number, at = int.from_bytes(data[at:at + size], 'big'), at + size
+            number, at = int.from_bytes(data[at:at + size]), at + size
         if major < 2:
             return -1 - number if major else number, at
         if major < 4:
@@ -70,7 +67,7 @@ def decode(data):
         for _ in range(number * (major - 3)):
             item, at = read(at)
             items.append(item)
-        return items if major == 4 else dict(zip(items[::2], items[1::2])), at
+        return items if major == 4 else dict(itertools.batched(items, 2)), at
 
     value = read(0)[0]
     require(cbor(value) == data, 'CBOR is not in its one form')
