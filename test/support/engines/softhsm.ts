@@ -36,7 +36,15 @@ export function keyUri(pinFile: string, module = MODULE): string {
 export function shimIn(folder: string): string {
   const names = Object.entries({ FOLDER: folder, MODULE, PIN }).map(([name, value]) => `-D${name}="${value}"`)
   const library = join(folder, 'shim.so')
-  execFileSync('cc', ['-shared', '-fPIC', ...names, '-o', library, join(import.meta.dirname, 'hsm-shim.c')])
+  execFileSync('cc', [
+    '-std=gnu23',
+    '-shared',
+    '-fPIC',
+    ...names,
+    '-o',
+    library,
+    join(import.meta.dirname, 'hsm-shim.c'),
+  ])
   return library
 }
 
