@@ -65,6 +65,8 @@ export function buildVerifier(
   const code = (error as NodeJS.ErrnoException | undefined)?.code
   if (code === 'ENOENT') return 'cargo is not installed'
   if (code === 'ETIMEDOUT') return `cargo did not end within ${BUILD_MS_MAX / 1_000} s`
+  const needed = status === 0 ? undefined : /baton-verifier\S* requires rustc (\S+)/.exec(stderr)?.[1]
+  if (needed !== undefined) return `the installed Rust is older than ${needed}`
   if (status !== 0) return `cargo failed (${error?.message ?? /^error.*/m.exec(stderr)?.[0] ?? `status ${status}`})`
   const artifacts = stdout
     .split('\n')

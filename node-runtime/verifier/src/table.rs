@@ -31,6 +31,7 @@ impl<const BITS: usize> Table<BITS> {
         // The tables of many keys are larger than the processor's cache. Copied first, the multiples are fetched together, and not one for each addition.
         let mut terms = Vec::with_capacity(Self::ROWS);
         let mut carry = 0;
+        #[expect(clippy::chunks_exact_to_as_chunks, reason = "`as_chunks` takes no size that depends on `BITS`")]
         for (row, multiples) in self.0.chunks_exact(Self::COLUMNS).enumerate() {
             let bit = row * BITS;
             let digit = ((byte(bit / 8) | byte(bit / 8 + 1) << 8) >> (bit % 8)) % radix + carry;

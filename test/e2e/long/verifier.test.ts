@@ -184,6 +184,14 @@ describe('[PKG1] libsodium verifies', () => {
     )
   })
 
+  test('if Rust is too old', () => {
+    const rustc = join(folder, 'old-rustc')
+    writeFileSync(rustc, `#!/bin/sh\nrustc "$@" | sed 's/^release: .*/release: 1.99.0/'\n`, { mode: 0o755 })
+    expect(buildVerifier({ ...process.env, RUSTC: rustc, CARGO_TARGET_DIR: join(folder, 'target') })).toBe(
+      'the installed Rust is older than 1.100',
+    )
+  })
+
   test('if cargo cannot get the crates', () => {
     expect(buildVerifier({ ...process.env, CARGO_HOME: join(folder, 'cargo'), CARGO_NET_OFFLINE: 'true' })).toMatch(
       /^cargo failed \(error: .+\)$/,
