@@ -265,6 +265,7 @@ function fullParts(): readonly Part[] {
       name: 'release',
       needs: [
         'micromamba',
+        'rustup',
         'systemd-nspawn',
         'debian-root',
         'rpm',

@@ -1,4 +1,5 @@
 /** The programs that tests need besides npm's packages, and how a check installs them on Debian. */
+import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
@@ -9,6 +10,7 @@ import { failed, type Outcome } from './outcome.ts'
 /** Outside the checkout, so that a new clone builds nothing again. */
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'baton-checks')
 const INSTALL_MS_MAX = 600_000
+const VERSION_MS_MAX = 60_000
 const APT_GET = 'apt-get -qq -o DPkg::Lock::Timeout=120'
 
 interface Tool {
@@ -18,6 +20,8 @@ interface Tool {
   readonly script: string
   /** What that folder becomes when the script has succeeded. Null: the script installs for the whole machine. */
   readonly folder: string | null
+  /** The first program counts as missing if its `--version` names an earlier one. */
+  readonly oldest?: string
 }
 
 const TOOLS = {
@@ -35,16 +39,15 @@ const TOOLS = {
       'micromamba create -y -p "$PWD/usr" --override-channels -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34',
     folder: join(CACHE, 'kubernetes'),
   },
-  // The `cargo` of Debian 12 is too old. Later versions have no `cargo-web`.
-  cargo: installed('cargo', '"$(apt-cache pkgnames cargo-web | grep -x cargo-web || echo cargo)" ca-certificates'),
+  cargo: byHand('cargo', '1.100', 'Rust', 'for example with `rustup default stable` and `rustup update`'),
   chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
   iproute2: installed('ip', 'iproute2'),
   nftables: installed('nft', 'nftables'),
   curl: installed('curl', 'curl'),
   haproxy: installed('haproxy', 'haproxy'),
   shellcheck: installed('shellcheck', 'shellcheck'),
-  java: installed('javac', 'default-jdk-headless'),
-  maven: installed('mvn', 'maven'),
+  java: byHand('javac', '25', 'a JDK', 'for example Temurin, or openjdk of conda-forge'),
+  maven: byHand('mvn', '3.10', 'Maven', 'from the archive of Apache'),
   'python-cryptography': pythonPackage('cryptography'),
   softhsm: installed('softhsm2-util', 'softhsm2'),
   opensc: installed('pkcs11-tool', 'opensc'),
@@ -62,14 +65,15 @@ const TOOLS = {
     script: 'echo "install micromamba, as the manual of mamba says"; false',
     folder: null,
   },
+  rustup: { programs: ['rustup'], script: 'echo "install rustup, as the manual of Rust says"; false', folder: null },
   syft: kept('syft', 'env/bin/syft', 'micromamba create -y -p "$PWD/env" --override-channels -c conda-forge syft'),
-  // A host with systemd and apt, and without Node. It comes from the mirror of this machine.
+  // A host with systemd, apt and the libraries that a release needs, and without Node. It comes from the mirror of this machine.
   'debian-root': kept(
-    'debian-root',
+    'debian-root-libatomic',
     'root',
     `${installed('mmdebstrap', 'mmdebstrap').script}
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-    chmod 755 . && mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus bookworm root "$mirror"`,
+    chmod 755 . && mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus,libatomic1 bookworm root "$mirror"`,
   ),
   // Not a dependency, because `npm start` would have to install it.
   knip: kept('knip-6.63.0', 'node_modules/.bin/knip', 'npm install --prefix . knip@6.63.0'),
@@ -109,7 +113,17 @@ export function missingPrograms(name: ToolName): readonly string[] {
   const folders = toolEnvironment().PATH.split(delimiter)
   const exists = (program: string) =>
     program.includes('/') ? existsSync(program) : folders.some((folder) => existsSync(join(folder, program)))
-  return TOOLS[name].programs.filter((program) => !exists(program))
+  const { programs, oldest }: Tool = TOOLS[name]
+  const isOld = (program: string) => oldest !== undefined && program === programs[0] && isOlder(program, oldest)
+  return programs.filter((program) => !exists(program) || isOld(program))
+}
+
+/** Also true of a program that names no version, such as rustup's `cargo` without a toolchain. */
+function isOlder(program: string, oldest: string): boolean {
+  const env = { ...process.env, ...toolEnvironment(), RUSTUP_AUTO_INSTALL: '0' }
+  const { stdout } = spawnSync(program, ['--version'], { env, encoding: 'utf8', timeout: VERSION_MS_MAX })
+  const version = / (\d+(\.\d+)*)/.exec(stdout ?? '')?.[1] ?? '0'
+  return version.localeCompare(oldest, 'en', { numeric: true }) < 0
 }
 
 export async function install(name: ToolName): Promise<Outcome> {
@@ -152,10 +166,20 @@ function kept(name: string, result: string, script: string): Tool {
   return { programs: [join(CACHE, name, result)], script, folder: join(CACHE, name) }
 }
 
+/** A package with native code fits only the Python that has installed it. */
 function pythonPackage(name: string): Tool {
-  const folder = join(CACHE, `python-${name}`)
-  const script = `python3 -m pip --version || { ${installed('python3', 'python3-pip').script}; }; python3 -m pip install --target . ${name}`
-  return { programs: ['python3', join(folder, name, '__init__.py')], script, folder }
+  const oldest = '3.15'
+  const folder = join(CACHE, `python-${oldest}-${name}`)
+  const python = byHand('python3', oldest, 'Python', 'with pip, for example from conda-forge')
+  const script = `python3 -c 'import pip, sys; sys.exit(sys.version_info < (${oldest.replace('.', ', ')}))' || { ${python.script}; }
+    python3 -m pip install --target . ${name}`
+  return { programs: ['python3', join(folder, name, '__init__.py')], script, folder, oldest }
+}
+
+/** For a toolchain whose package in Debian is too old. A check does not replace the toolchains of a machine, so it only says what to install. */
+function byHand(program: string, oldest: string, what: string, how: string): Tool {
+  const script = `echo '${program} is missing or too old. Install ${what} in version ${oldest} or later, ${how}, and put it first in PATH'; false`
+  return { programs: [program], script, folder: null, oldest }
 }
 
 function installed(program: string, debianPackage: string): Tool {
