@@ -54,7 +54,7 @@ function systemPart(arch: Architecture): Part {
   const files: Entry[] = [
     { path: arch.loader, from: join(sysroot, arch.loader), isProgram: true },
     ...GLIBC.map((name) => library(join(sysroot, 'lib64', name))),
-    ...['libgcc_s.so.1', 'libstdc++.so.6'].map((name) => library(join(libraries, 'lib', name))),
+    ...['libatomic.so.1', 'libgcc_s.so.1', 'libstdc++.so.6'].map((name) => library(join(libraries, 'lib', name))),
     { path: 'etc/passwd', text: `root:x:0:0::/:/sbin/nologin\nbaton:x:${USER}:${USER}::/${HOME}:/sbin/nologin\n` },
     { path: 'etc/group', text: `root:x:0:\nbaton:x:${USER}:\n` },
     { path: 'etc/nsswitch.conf', text: 'passwd: files\ngroup: files\nhosts: files dns\n' },

@@ -19,7 +19,7 @@ export function writeJavaLibrary({ files }: Part, build: Build): void {
     file.path.startsWith(SOURCES) ? { ...file, path: file.path.slice(SOURCES.length) } : [],
   )
   const classes = stage([], build)
-  const options = ['--release=17', '-g', '-encoding', 'UTF-8', '-d', classes, '-cp', jars(pom).join(delimiter)]
+  const options = ['--release=25', '-g', '-encoding', 'UTF-8', '-d', classes, '-cp', jars(pom).join(delimiter)]
   runJdk('javac', [...options, ...sources.map(({ path }) => path)], stage(sources, build))
   const described = [
     { path: 'META-INF/MANIFEST.MF', text: 'Manifest-Version: 1.0\nAutomatic-Module-Name: baton.client\n' },

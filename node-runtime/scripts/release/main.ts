@@ -147,6 +147,7 @@ function checkHost(forms: readonly Form[], key: string | null): void {
     'npm',
     'micromamba',
     ...(packages ? ['go' as const] : []),
+    ...(forms.some((form) => form !== 'java') ? ['rustup' as const] : []),
     ...(forms.includes('java') ? ['mvn' as const] : []),
     ...(key === null ? [] : ['ssh-keygen' as const]),
   ])

@@ -12,9 +12,10 @@ const TOOLS = {
   tar: 'apt install tar',
   cc: 'apt install gcc libc6-dev',
   npm: 'install Node.js',
-  micromamba: 'install it as the manual of mamba says; it fetches the pinned compiler and C libraries',
-  go: 'install Go 1.26 or later; it builds nfpm, which writes deb and rpm',
-  mvn: 'apt install maven; it fetches what the Java library is compiled against',
+  micromamba: 'install it as the manual of mamba says; it fetches the pinned JDK and C libraries',
+  go: 'install Go 1.27 or later; it builds nfpm, which writes deb and rpm',
+  rustup: 'install it as the manual of Rust says; it fetches the pinned compiler of the verifier',
+  mvn: 'install Maven 3.10 or later; it fetches what the Java library is compiled against',
   'ssh-keygen': 'apt install openssh-client',
 } as const
 

@@ -90,8 +90,13 @@ function backupUnitsOf(name: Name): Readonly<Record<string, string>> {
 function dependencies(format: 'deb' | 'rpm', name: Name, { version }: Build): string[] {
   if (name !== 'baton') return [format === 'deb' ? `baton (= ${version}-1)` : `baton = ${version}-1`]
   return format === 'deb'
-    ? [`libc6 (>= ${NEWEST.GLIBC})`, 'libstdc++6', 'systemd | passwd']
-    : [`libc.so.6(GLIBC_${NEWEST.GLIBC})(64bit)`, 'libstdc++.so.6()(64bit)', '/usr/sbin/useradd']
+    ? [`libc6 (>= ${NEWEST.GLIBC})`, 'libstdc++6', 'libatomic1', 'systemd | passwd']
+    : [
+        `libc.so.6(GLIBC_${NEWEST.GLIBC})(64bit)`,
+        'libstdc++.so.6()(64bit)',
+        'libatomic.so.1()(64bit)',
+        '/usr/sbin/useradd',
+      ]
 }
 
 /**

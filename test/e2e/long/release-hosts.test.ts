@@ -63,6 +63,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 test('[PKG6, PKG7] the deb runs a node after three commands, and again after a reboot; its removal leaves the data', async () => {
   const host = await booted(file('baton_*_amd64.deb'), file('baton-control-plane_*_amd64.deb'), ...handedOver)
   expect(host.attempt('command -v node npm').stdout).toBe('')
+  expect(host.done('dpkg-deb --field baton_*.deb Depends')).toContain('libatomic1')
   expect(RUN_NODE.split(/\n|&&|;/)).toHaveLength(3)
   const [install, ...rest] = RUN_NODE.split('\n')
   host.done(install!)
@@ -120,6 +121,7 @@ test('[PKG6, PKG7] the rpm installs with its user and unit, and its removal leav
   expect(done(['rpm', '-qp', '--requires', ...packages])).toMatch(
     new RegExp(`libc\\.so\\.6\\(GLIBC_2\\.28\\)[\\s\\S]*baton = ${VERSION}-1`),
   )
+  expect(done(['rpm', '-qp', '--requires', packages[0]!])).toContain('libatomic.so.1()(64bit)')
   rpm('--install', ...packages)
   rpm('--verify', 'baton', 'baton-control-plane')
   for (const user of ['baton', 'baton-control-plane']) {
@@ -177,7 +179,7 @@ test('[PKG6] with glibc 2.28, the verifier and koffi load, and the check says wh
     done([...sandbox, ...mounts.flatMap(([to, from]) => ['--ro-bind', from, to]), ...command], { env: BARE })
   expect(inSandbox(check)).toMatch(/verifier +curve25519-dalek; no libsodium, because .*GLIBC_2\.33' not found/)
   const confinement = JSON.stringify({ hidden: ['/node'], home: '/gcc', sockets: '/gcc', temporary: '/gcc' })
-  expect(inSandbox([check[0]!, '/baton/dist/confine-process.js', confinement, check[0]!, '--version'])).toMatch(/^v24/)
+  expect(inSandbox([check[0]!, '/baton/dist/confine-process.js', confinement, check[0]!, '--version'])).toMatch(/^v26/)
 })
 
 test('[PKG6] the images run a control plane and a node as process 1, without root, shell or a writable root', async () => {
