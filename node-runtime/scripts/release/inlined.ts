@@ -38,6 +38,8 @@ const IN_NODE: Readonly<Record<string, { license: string; name?: string; cpe?: s
   ares: { license: 'MIT', name: 'c-ares', cpe: 'c-ares:c-ares' },
   brotli: { license: 'MIT', cpe: 'google:brotli' },
   icu: { license: 'Unicode-3.0', cpe: 'icu-project:international_components_for_unicode' },
+  libffi: { license: 'MIT', cpe: 'libffi_project:libffi' },
+  lief: { license: 'Apache-2.0', cpe: 'lief-project:lief' },
   llhttp: { license: 'MIT', cpe: 'llhttp:llhttp' },
   merve: { license: 'MIT' },
   nbytes: { license: 'MIT' },

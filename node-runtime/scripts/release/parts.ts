@@ -134,9 +134,13 @@ function nodeRuntime(arch: inputs.Architecture): Part {
   const [folder, version] = [inputs.node(arch), inputs.NODE_VERSION]
   const names = { purl: `pkg:generic/node@${version}`, cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*` }
   const content = { sha256: sha256Of(join(folder, 'bin/node')), contains: inlinedInNode() }
+  // Node's own file lacks this license.
+  const libffi = `---- libffi ----\n\n${standardText('MIT', 'Anthony Green, Red Hat, Inc and others')}`
   return {
     files: [native(NODE, join(folder, 'bin/node'))],
-    components: [{ name: 'node', version, ...names, ...content, license: 'MIT', text: licenceFiles(folder) }],
+    components: [
+      { name: 'node', version, ...names, ...content, license: 'MIT', text: `${licenceFiles(folder)}\n\n${libffi}` },
+    ],
   }
 }
 
