@@ -54,7 +54,10 @@ test('[PKG5] one command builds every form for both processors, and the manual c
   const files = [
     ...forms,
     ...java,
-    ...['node', 'client'].flatMap((name) => [`baton-${name}-${VERSION}.tgz`, `baton-${name}-${VERSION}.cdx.json`]),
+    ...['node', 'host', 'client'].flatMap((name) => [
+      `baton-${name}-${VERSION}.tgz`,
+      `baton-${name}-${VERSION}.cdx.json`,
+    ]),
     'UNCHECKED.txt',
   ].sort()
   expect(readdirSync(first).sort()).toEqual(['SHA256SUMS', 'SHA256SUMS.sig', ...files])
