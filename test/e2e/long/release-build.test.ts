@@ -2,6 +2,7 @@
 import {
   chmodSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -10,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { sha256Of } from '../../../node-runtime/scripts/components.ts'
 import { inlinedInMiniflare } from '../../../node-runtime/scripts/release/inlined.ts'
@@ -139,7 +140,9 @@ test('[PKG5] the same commit gives the same bytes from another folder, user, uma
   done(['chown', '-R', 'nobody:', home])
   const share = (from: string, to: string) => done(['sh', '-c', 'cp -al "$0" "$1" || cp -a "$0" "$1"', from, to])
   share(join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'baton-release'), join(home, '.cache'))
-  share(join(ROOT, 'node_modules'), clone)
+  // npm installs a package inside a workspace when the root has another version of it.
+  for (const modules of globSync(['node_modules', '*/node_modules'], { cwd: ROOT }))
+    share(join(ROOT, modules), join(clone, dirname(modules)))
   rmSync(join(clone, 'node_modules/.cache'), { recursive: true, force: true })
 
   const asOther = ['unshare', '--net', 'setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups']
