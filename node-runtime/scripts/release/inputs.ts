@@ -25,6 +25,7 @@ const GO_VERSION = 'go1.27.5'
 /** Of the list of all modules in nfpm, with their own hashes. */
 const NFPM_INTEGRITY = 'sha512-vkU+8F/y/NQCiiU2qnBCwCBouqEBoUE1MDrUoS0Upd1wjKqr3KRPFt2q7lRr+HxLONFJap/+BUtX5cDw5kMRPA=='
 
+const RUST = `rust-${RUST_VERSION}`
 /** Of the list of all files of the toolchain, with their own hashes. */
 const RUST_INTEGRITY = 'sha512-6wJakCMOsfWEqe0BYaMOHKAS8BoFBz75RfuuxkieLiCy645s41Bp85LhOZ3z/e1kj/sk9d0sEVf8B3MuJ6aFrw=='
 
@@ -99,7 +100,7 @@ export function sysrootIn(folder: string, { machine }: Architecture): string {
 /** The toolchains of the user stay as they are. @returns the folder of the toolchain, which builds for each processor */
 export function rust(): string {
   const toolchain = `${RUST_VERSION}-x86_64-unknown-linux-gnu`
-  return cached('rustup', `rust-${RUST_VERSION}`, RUST_INTEGRITY, (work) => {
+  return cached('rustup', RUST, RUST_INTEGRITY, (work) => {
     const targets = Object.values(ARCHITECTURES).map(({ machine }) => `--target=${machine}-unknown-linux-gnu`)
     const env = { ...process.env, RUSTUP_HOME: work }
     run('rustup', ['toolchain', 'install', toolchain, '--profile=minimal', '--no-self-update', ...targets], { env })
@@ -111,6 +112,9 @@ export function rust(): string {
     return folder
   })
 }
+
+/** rustup belongs to one user, so a build asks for it only if it must fetch. */
+export const needsRustup = () => !existsSync(placeOf(RUST, RUST_INTEGRITY))
 
 /** Go's own check of the modules is often turned off behind a proxy. @returns the program */
 export function nfpm(): string {
@@ -174,10 +178,14 @@ function expectHash(spec: string, found: string, pinned: string): void {
   )
 }
 
+function placeOf(name: string, pin: string): string {
+  const key = createHash('sha256').update(pin).digest('hex').slice(0, 12)
+  return join(CACHE, `${name.replace(/[^\w.-]+/g, '-').replace(/^-/, '')}-${key}`)
+}
+
 /** @param fetch gets an empty folder, and returns what is to be kept of it */
 function cached(tool: Tool, name: string, pin: string, fetch: (work: string) => string): string {
-  const key = createHash('sha256').update(pin).digest('hex').slice(0, 12)
-  const kept = join(CACHE, `${name.replace(/[^\w.-]+/g, '-').replace(/^-/, '')}-${key}`)
+  const kept = placeOf(name, pin)
   if (existsSync(kept)) return kept
   needTools([tool])
   console.error(`fetching ${name}`)

@@ -11,7 +11,7 @@ import { sha256Of } from '../components.ts'
 import { stemOf, writeArchive, writeNpmPackage } from './archives.ts'
 import { type Build, filesIn } from './files.ts'
 import { writeImages } from './images.ts'
-import { ARCHITECTURES, type Architecture, NODE_VERSION } from './inputs.ts'
+import { ARCHITECTURES, type Architecture, NODE_VERSION, needsRustup } from './inputs.ts'
 import { writeJavaLibrary } from './java.ts'
 import { type Bundled, bundled, forHosts, npmPart, type Parts, partsFor, together } from './parts.ts'
 import { needTools, ReleaseError, run } from './run.ts'
@@ -147,7 +147,7 @@ function checkHost(forms: readonly Form[], key: string | null): void {
     'npm',
     'micromamba',
     ...(packages ? ['go' as const] : []),
-    ...(forms.some((form) => form !== 'java') ? ['rustup' as const] : []),
+    ...(forms.some((form) => form !== 'java') && needsRustup() ? ['rustup' as const] : []),
     ...(forms.includes('java') ? ['mvn' as const] : []),
     ...(key === null ? [] : ['ssh-keygen' as const]),
   ])
