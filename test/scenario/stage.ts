@@ -106,6 +106,8 @@ export class Stage {
       return signed.id
     })
     this.world.run(ANSWER_MS_MAX, () => ids.every((id) => this.world.acknowledged.has(id)))
+    // The answer comes before the decision is held everywhere.
+    this.world.run(2)
     const answered = ids.filter((id) => this.world.acknowledged.has(id)).length
     return [`transactions ${first + 1} to ${first + count}: ${answered} acknowledged`]
   }

@@ -71,6 +71,15 @@ export class Choice {
     }
   }
 
+  /** API34: the next node that is not avoided, which is where the calls go on if `first` fails. Another member's node may not accept this client. */
+  second(first: Endpoint): Endpoint | null {
+    const { urls } = this.#known
+    const at = urls.indexOf(first.url)
+    const others = [...urls.slice(at + 1), ...urls.slice(0, at)].map((url) => this.#at(url))
+    const able = others.filter(({ silence }) => !silence.isAvoided)
+    return able.find(({ url }) => this.#known.isGiven(url)) ?? able[0] ?? null
+  }
+
   /** Null when every node is avoided. */
   notAvoided(): Endpoint | null {
     for (const endpoint of this.#endpoints.values()) endpoint.silence.askIfBack()

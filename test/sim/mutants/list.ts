@@ -18,6 +18,7 @@ import { REGISTRY_MUTANTS } from './registry-mutants.ts'
 import { RESTORE_MUTANTS } from './restore-mutants.ts'
 import { RETENTION_MUTANTS } from './retention-mutants.ts'
 import { SCHEDULER_MUTANTS } from './scheduler-mutants.ts'
+import { SHORT_WAIT_MUTANTS } from './short-wait-mutants.ts'
 import { SIGNER_MUTANTS } from './signer-mutants.ts'
 import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts'
 
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...IDENTITY_MUTANTS,
   ...OLD_DISK_MUTANTS,
   ...SIGNER_MUTANTS,
+  ...SHORT_WAIT_MUTANTS,
   ...FIRST_START_MUTANTS,
   ...POLICY_MUTANTS,
   ...MEMBER_MUTANTS,

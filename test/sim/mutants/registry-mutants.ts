@@ -28,8 +28,8 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     'answer-not-awaited',
     'a master that was asked counts as silent before the time for its answer is over',
     'mastership/registry/eligibility/asking.ts',
-    'limitMs: answerMs(policy) + 2 * roundTripMs',
-    'limitMs: 0',
+    'usualMs = answerMs(policy) + 2 * roundTripMs',
+    'usualMs = 0',
   ),
   mutant(
     'answer-ignored',

@@ -30,7 +30,7 @@ export function requestViolations(
   for (const request of requests) {
     if (request.height !== after.height) found.push(`height-fixed: ${request.kind} of height ${request.height}`)
     if (request.kind !== 'decide' && !after.setting.mayVote) found.push(`observer-silent: ${request.kind}`)
-    if (request.kind === 'vote') found.push(...voteViolations(request, after, ledger))
+    if (request.kind === 'vote') found.push(...voteViolations(request, after, ledger, input))
     if (request.kind === 'propose') found.push(...proposeViolations(request, after, ledger))
     if (request.kind === 'getValue' && !isProposer(after, request.round)) found.push('proposer-only: getValue')
     if (request.kind === 'decide') found.push(...decideViolations(request, after))
@@ -62,6 +62,7 @@ function voteViolations(
   request: VoteRequest,
   after: RunningState | DecidedState,
   ledger: RequestLedger,
+  input: ConsensusInput,
 ): readonly string[] {
   const { round, type, block, again } = request
   const found = onceViolations(`${type} ${round}`, ledger)
@@ -70,6 +71,9 @@ function voteViolations(
   if (recorded !== undefined) found.push(`one-vote: ${type} of round ${round} was made before`)
   if (round < ledger.round) found.push(`nothing-new-below: ${type} of round ${round} in round ${ledger.round}`)
   if (block === null) return found
+  // The host builds only valid blocks.
+  const isOwnNew = input.kind === 'value' && input.round === round && input.block === block && type === 'prevote'
+  if (isOwnNew && ledger.locked === null) return found
   const known = proposalOf(after.proposals, round, block)
   if (!known?.valid) return [...found, `vote-for-valid: ${type} of round ${round}`]
   if (type === 'precommit') {

@@ -121,6 +121,8 @@ export class Host {
   /** The life in which a log entry became unreadable. The next process finds the damage. */
   #tornIn = -1
   readonly mempool = new Map<Hash, SignedTransaction>()
+  /** What clients have sent to this follower, until it has executed it. */
+  readonly waiting = new Map<Hash, SignedTransaction>()
   readonly events: { readonly at: Instant; readonly event: NodeEvent }[] = []
   readonly executed = new Map<number, { readonly hash: Hash; readonly result: Hash }>()
   /** Height of the last block that would survive a crash now. */
@@ -177,6 +179,7 @@ export class Host {
     this.life += 1
     this.#timers.clear()
     this.mempool.clear()
+    this.waiting.clear()
     this.#scheduler.stop()
     this.#scheduler = this.#newScheduler()
     this.#due = false

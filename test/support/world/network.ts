@@ -55,6 +55,8 @@ export interface WorldOptions extends Plan {
   readonly sliceMs?: number
   /** Masters hold back log entries for ordinary nodes, and results, as the daemon does. Default: they leave at once. */
   readonly holdsBack?: boolean
+  /** A firewall lets no probe of a linked node through. */
+  readonly dropsProbes?: boolean
   /** The largest extra delay of a message. Most messages have a much shorter one. */
   readonly jitterMs?: number
   /** Links between sites share this wire, and have flow control (FL1). Default: every message arrives at once. */

@@ -92,11 +92,11 @@ export function allIsWell(world: World): void {
 
 /** Decides blocks until c1 is the next proposer. Clusters take turns by height. */
 export function untilTurnOfC1(world: World): Height {
-  const { chain } = world.host('c2-n1').state
-  for (let height = chain.tip.height + 1; ; height++) {
+  for (let blocks = 0; blocks < 100; blocks++) {
     world.run(1_000)
+    const height = world.host('c2-n1').state.chain.tip.height + 1
     if (height % clustersOf(world).length === 0) return height as Height
     submitsUntilAcknowledged(world, 1)
-    height = world.host('c2-n1').state.chain.tip.height
   }
+  throw new Error('the turn of c1 does not come')
 }

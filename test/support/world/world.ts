@@ -81,6 +81,8 @@ export class World {
   /** A node that stops on an assertion of the core does not count as a breach. Set while a defect is planted on purpose. */
   readonly #failsQuietly: boolean
   readonly #signs: boolean
+  /** The usual one between two nodes. */
+  readonly #roundTripMs: number
 
   constructor(options: WorldOptions) {
     // Each has its own random stream, so that an additional draw in one does not shift the others.
@@ -90,6 +92,7 @@ export class World {
     this.#activation = options.activation
     this.#failsQuietly = options.failsQuietly ?? false
     this.#signs = options.signs ?? false
+    this.#roundTripMs = 1 + (options.jitterMs ?? 0) / 2 + 2 * (options.wire?.delayMs ?? 0)
     this.genesis = genesisOf(options)
     this.clusters = genesisOf({ ...options, clusters: clusterCount(options) }).clusters
     this.application = new RecordsAndTransfers(this.genesis)
@@ -169,6 +172,7 @@ export class World {
       signer: this.signer,
       tamper: options.tamper ?? ((_host, _to, message) => message),
       holdsBack: options.holdsBack ?? false,
+      dropsProbes: options.dropsProbes ?? false,
       inboxes: this.inboxes,
       named,
       links: this.#links,
@@ -328,6 +332,8 @@ export class World {
     const begun = disk.tip + 1 >= format2From && this.#votes.every((id) => disk.transactions.has(id))
     const until = this.#submitted % 2 === 0 && begun ? ((disk.tip + 10_000) as Height) : null
     const signed = putTransaction(this.genesis.network, this.host(node).node, nonce, { key, value }, until)
+    const host = this.host(node)
+    if (host.alive && !isLeading(host.state)) host.waiting.set(signed.id, signed)
     this.resubmit(signed)
     return signed
   }
@@ -548,6 +554,7 @@ export class World {
 
   #opened(host: Host, peer: Host): void {
     host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: true, site: peer.site })
+    host.feed({ kind: 'roundTrips', ms: new Map([[peer.node, this.#roundTripMs]]) })
     this.#majorities.link(host, peer, true)
     const credentials = knownCredentials(host.state.peers.masterships)
     if (credentials.length > 0) this.#links.send(host, peer.node, { t: 'inform', credentials })

@@ -51,14 +51,39 @@ test('[API9] a client leaves nodes that were silent from the start, for reads to
   expect(await client.transactionState('ab'.repeat(32) as never)).toBe('unknown')
 })
 
-test('[API9] a node that is only slow keeps its calls, and no other node gets them', async () => {
-  const { nodes, submit, counts } = await start()
-  await submit(3)
-  const { service } = nodes[0]
+/** Keeps each write at this node for so long. */
+function slowDown({ service }: Awaited<ReturnType<typeof startNode>>, ms: number): void {
   const { submit: accept } = service
-  service.submit = (bytes) => sleep(2_000).then(() => accept(bytes))
+  service.submit = (bytes) => sleep(ms).then(() => accept(bytes))
+}
+
+test('[API9] a node that is slow from the start keeps its calls, and no other node gets them', async () => {
+  const { nodes, submit, counts } = await start()
+  slowDown(nodes[0], 2_000)
   await submit(10)
-  expect(counts()).toEqual([13, 0, 0])
+  expect(counts()).toEqual([10, 0, 0])
+})
+
+test.each(['submit', 'submitBatch'])(
+  '[API34] a late %s also goes to the next node, where the calls then stay',
+  async (call) => {
+    const { nodes, client, counts } = await start()
+    const write = () => (call === 'submit' ? client.submit(transaction()) : client.submitBatch([transaction()]))
+    await write()
+    nodes[0].service.submit = () => new Promise(() => {})
+    await write()
+    expect(counts()).toEqual([1, 1, 0])
+    expect(await client.status()).toMatchObject({ node: 'c1-n2' })
+  },
+)
+
+test('[API34] the refusal of a copy does not end a write, and few writes of an overloaded node get a copy', async () => {
+  const { nodes, submit, counts } = await start()
+  await submit(1)
+  slowDown(nodes[0], 2_000)
+  nodes[1].service.failures.push(...Array.from({ length: 50 }, () => new BatonError('TRANSACTION_REJECTED', 'no')))
+  await submit(50)
+  expect(counts()).toEqual([51, 20, 0])
 })
 
 test('[API9] the first answer counts, also that of the node which had seemed silent', async () => {

@@ -59,8 +59,9 @@ test('[GU7] a lock whose polka can no longer be shown does not block the height'
   }
   at(C1).give({ kind: 'work' })
   at(C1).give({ kind: 'value', height: HEIGHT, round: round(0), block: GOOD_A })
-  deliver(at(C1).hold(), [C1, C2, C3])
-  const prevotes = new Map([C1, C2, C3].map((id) => [id, at(id).hold()]))
+  const [proposal, ...ofProposer] = at(C1).hold()
+  deliver([proposal!], [C1, C2, C3])
+  const prevotes = new Map([[C1, ofProposer], ...[C2, C3].map((id) => [id, at(id).hold()] as const)])
   for (const from of [C1, C2, C3]) deliver(prevotes.get(from)!, [C2])
   const precommit = at(C2).hold()
   expect(at(C2).state).toMatchObject({ locked: { round: 0, block: GOOD_A } })
@@ -98,11 +99,18 @@ function twoLocks(polkasTravel: boolean) {
   }
   const held = (ids: readonly ClusterId[]) => new Map(ids.map((id) => [id, at(id).hold()]))
 
+  /** Delivers the proposal, and returns the prevote that was held with it. */
+  const propose = (id: ClusterId, number: number, block: typeof GOOD_A, to: readonly ClusterId[]) => {
+    at(id).give({ kind: 'value', height: HEIGHT, round: round(number), block })
+    const [proposal, ...prevote] = at(id).hold()
+    deliver([proposal!], to)
+    return prevote
+  }
+
   for (const id of CLUSTERS) at(id).give({ kind: 'work' })
-  at(C1).give({ kind: 'value', height: HEIGHT, round: round(0), block: GOOD_A })
-  deliver(at(C1).hold(), [C1, C3, C4])
+  const ofC1 = propose(C1, 0, GOOD_A, [C1, C3, C4])
   fire('propose', [C2])
-  const first = held(CLUSTERS)
+  const first = held([C2, C3, C4]).set(C1, ofC1)
   deliver([...first.get(C3)!, ...first.get(C4)!], [C1])
   expect(at(C1).state).toMatchObject({ locked: { round: 0, block: GOOD_A } })
   deliver([...first.get(C1)!, ...first.get(C3)!], [C2])
@@ -111,9 +119,8 @@ function twoLocks(polkasTravel: boolean) {
   for (const messages of held(CLUSTERS).values()) deliver(messages, CLUSTERS)
   fire('precommit', [C1, C3, C4])
 
-  at(C2).give({ kind: 'value', height: HEIGHT, round: round(1), block: GOOD_B })
-  deliver(at(C2).hold(), CLUSTERS)
-  const second = held(CLUSTERS)
+  const ofC2 = propose(C2, 1, GOOD_B, CLUSTERS)
+  const second = held([C1, C3, C4]).set(C2, ofC2)
   deliver([...second.get(C3)!, ...second.get(C4)!], [C2])
   expect(at(C2).state).toMatchObject({ locked: { round: 1, block: GOOD_B } })
   at(C2).hold()

@@ -120,7 +120,7 @@ test('[NW3 L57] does not wait for a proposer without a master', () => {
   bench.give({ kind: 'suspectProposer', cluster: C2 })
   expect(bench.asked()).toEqual([])
   bench.give({ kind: 'suspectProposer', cluster: C1 })
-  expect(bench.asked()).toEqual(['prevote 0 nil'])
+  expect(bench.asked()).toEqual(['prevote 0 nil', 'precommit 0 nil'])
 })
 
 test('[NW3 L57] a suspected proposer still counts when its proposal has arrived', () => {

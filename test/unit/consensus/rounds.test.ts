@@ -3,12 +3,12 @@ import { proposer } from '@baton/shared/core/chain/consensus/proposer'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, CLUSTERS, HEIGHT, round } from './bench.ts'
 
-test('[NW3 L14-18] the proposer of round 0 requests a block and proposes it', () => {
+test('[NW3 L14-18] the proposer of round 0 requests a block, and proposes it together with its prevote', () => {
   const bench = new Bench(C1)
   bench.work()
   expect(bench.asked()).toEqual(['getValue 0'])
   bench.value(0, A)
-  expect(bench.asked()).toEqual(['propose 0 a -1'])
+  expect(bench.asked()).toEqual(['propose 0 a -1', 'prevote 0 a'])
   bench.value(0, B)
   expect(bench.asked()).toEqual([])
 })

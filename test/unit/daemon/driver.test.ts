@@ -5,7 +5,7 @@ import type { Instant, Ms, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Proposal } from '@baton/shared/formats/votes/messages'
+import type { Proposal, Vote } from '@baton/shared/formats/votes/messages'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { Driver, type DriverPorts } from '../../../node-runtime/src/daemon/driver.ts'
@@ -120,16 +120,10 @@ test('a clean stop can wait until the outputs of the running commit have left', 
 })
 
 test('a timeout that fires during a commit is dropped when the committed step has ended it', async () => {
-  const { driver, sync, syncs } = await proposing()
-  sync.resolve()
-  await driver.committed
-  const { cluster } = driver.state.config.election
-  const { token } = driver.state.guard
-  const { content } = driver.state.log.acts.at(-1)!
-  const proposal = { ...content, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
-  await take(driver, { kind: 'signed', token, signed: { kind: 'proposal', proposal } })
+  const { driver, sync } = await proposing()
   driver.enqueue({ kind: 'timer', name: 'consensus:propose' })
-  syncs[1]!.resolve()
+  expect(driver.queued).toBe(1)
+  sync.resolve()
   await driver.committed
   expect(driver.queued).toBe(0)
 })
@@ -184,9 +178,11 @@ test('[EL11] a master repeats its report while the disk syncs, if the arbiter as
   const reports = () => sent.filter((kind) => kind === 'report').length
   const { cluster } = driver.state.config.election
   const { token } = driver.state.guard
-  const proposal = { ...driver.state.log.acts.at(-1)!.content, ...token, cluster } as unknown as Proposal
+  const signed = { ...token, cluster, signature: new Uint8Array(64) }
+  const [proposal, vote] = driver.state.log.acts.slice(-2).map(({ content }) => ({ ...content, ...signed }))
   driver.enqueue({ kind: 'wantReport' })
-  driver.enqueue({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
+  driver.enqueue({ kind: 'signed', token, signed: { kind: 'proposal', proposal: proposal as unknown as Proposal } })
+  driver.enqueue({ kind: 'signed', token, signed: { kind: 'vote', vote: vote as unknown as Vote } })
   sync.resolve()
   await expect.poll(() => syncs.length).toBe(2)
   const before = reports()

@@ -48,22 +48,29 @@ function becomesWhole(world: World): void {
   expect([...lost(world), ...world.watch.found]).toEqual([])
 }
 
-test('[SP1, SP2] two masters against two: all keep their standbys, the masters move to one side by clean grants, and the network is whole when the cut is mended', () => {
-  const world = twoSites()
-  split(world)
-  expect(writesWithin(world, 4_500)).toBe(false)
-  expect([syncSets(world), epochs(world)]).toEqual([
-    [2, 2, 2, 2],
-    [1, 1, 1, 1],
-  ])
-  expect(writesWithin(world, 2_500), describeWorld(world)).toBe(true)
-  world.run(60_000)
-  expect(sitesOfMasters(world)).toEqual(['x', 'x', 'x', 'x'])
-  expect(epochs(world)).toEqual([1, 1, 2, 2])
-  expect([...world.authorities.values()].flatMap(({ grants }) => grants.filter((one) => one.recovering))).toEqual([])
-  mend(world)
-  becomesWhole(world)
-})
+/** Without probes, a split shows only when the links have closed (EL14). */
+test.each([
+  { dropsProbes: false, fromMs: 2_200, untilMs: 3_200 },
+  { dropsProbes: true, fromMs: 4_500, untilMs: 7_000 },
+])(
+  '[SP1, SP2] two masters against two, with %o: all keep their standbys, the masters move to one side by clean grants, and the network is whole when the cut is mended',
+  ({ dropsProbes, fromMs, untilMs }) => {
+    const world = twoSites({ dropsProbes })
+    split(world)
+    expect(writesWithin(world, fromMs)).toBe(false)
+    expect([syncSets(world), epochs(world)]).toEqual([
+      [2, 2, 2, 2],
+      [1, 1, 1, 1],
+    ])
+    expect(writesWithin(world, untilMs - fromMs), describeWorld(world)).toBe(true)
+    world.run(60_000)
+    expect(sitesOfMasters(world)).toEqual(['x', 'x', 'x', 'x'])
+    expect(epochs(world)).toEqual([1, 1, 2, 2])
+    expect([...world.authorities.values()].flatMap(({ grants }) => grants.filter((one) => one.recovering))).toEqual([])
+    mend(world)
+    becomesWhole(world)
+  },
+)
 
 test('[SP2] an idle chain is decided as soon as a busy one', () => {
   const world = twoSites()
@@ -96,7 +103,7 @@ test('[SP2] clusters with all their nodes on one side count for that side only',
   expect(sitesOfMasters(world).join('')).toBe('xxyyyyy')
 })
 
-test.each([300, 1_000, 3_000, 4_500])(
+test.each([300, 1_000, 2_200])(
   '[SP1, SP2] a site that loses the other site, and %i ms later everything, is not chosen',
   (stepMs) => {
     const world = twoSites({ preferredSite: 'x' })
@@ -133,19 +140,25 @@ test('[SP1, SP2] a side that has a quorum of masters continues at once, and the 
   ])
 })
 
-test.each([2_000, 4_000])('[SP1] a split that is mended after %i ms costs no standby and no switch', (forMs) => {
-  const world = twoSites()
-  split(world)
-  expect(writesWithin(world, forMs)).toBe(false)
-  // The links between clusters open first.
-  between(world, 'x', 'y', (a, b) => world.host(a).cluster !== world.host(b).cluster && world.mend(a, b))
-  world.run(forMs > 3_000 ? 500 : 0)
-  mend(world)
-  becomesWhole(world)
-  const events = [...world.hosts.values()].flatMap((host) => host.events.map(({ event }) => event.kind))
-  expect(events).not.toContain('guard-suspect')
-  expect(epochs(world)).toEqual([1, 1, 1, 1])
-})
+test.each([
+  [2_000, false],
+  [4_000, true],
+])(
+  '[SP1] a split that is mended after %i ms costs no standby and no switch; probes dropped: %s',
+  (forMs, dropsProbes) => {
+    const world = twoSites({ dropsProbes })
+    split(world)
+    expect(writesWithin(world, forMs)).toBe(false)
+    // The links between clusters open first.
+    between(world, 'x', 'y', (a, b) => world.host(a).cluster !== world.host(b).cluster && world.mend(a, b))
+    world.run(forMs > 3_000 ? 500 : 0)
+    mend(world)
+    becomesWhole(world)
+    const events = [...world.hosts.values()].flatMap((host) => host.events.map(({ event }) => event.kind))
+    expect(events).not.toContain('guard-suspect')
+    expect(epochs(world)).toEqual([1, 1, 1, 1])
+  },
+)
 
 test('[SP2, EL8] a link that fails again and again moves each master once, even one that has just switched', () => {
   const world = twoSites({ policy: { settleTimeMs: 600_000 }, preferredSite: 'y' })

@@ -33,6 +33,8 @@ export function measureSpeed(
       const ms = links.roundTripMs(peer, PINGS)
       return ms === null ? [] : [[peer, ms] as const]
     })
+    const usual = roundTrips.map(([peer, ms]) => [peer, Math.max(ms, links.usualTripMs(peer))] as const)
+    node.enqueue({ kind: 'roundTrips', ms: new Map(usual) })
     node.enqueue({
       kind: 'measured',
       diskMs: commits.diskMs(node.clock.now()),

@@ -238,6 +238,13 @@ export function describe(event: NodeEvent): Line {
       const sentence = `the blocks of this node from height ${height} on are not those of the network: ${why}`
       return line('error', 'chain-given-up', { height, why }, sentence)
     }
+    case 'site-dark':
+      return line(
+        'warn',
+        'site-dark',
+        { nodes: event.nodes },
+        `no host answers at the site of ${event.nodes.join(', ')}`,
+      )
     case 'differs-from-master': {
       const { height, own, master } = event
       const sentence = `the master of this cluster has another result at height ${height} than this node: certificates will show which of the two is wrong`

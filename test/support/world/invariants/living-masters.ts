@@ -23,6 +23,8 @@ export class LivingMasters {
   readonly #scene: Scene
   readonly #signs = new Map<NodeId, Sign>()
   readonly #stranded = new Set<NodeId>()
+  /** EL14: the nodes that each node has last called dark. */
+  readonly #dark = new Map<NodeId, readonly NodeId[]>()
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -45,10 +47,12 @@ export class LivingMasters {
     if (this.#stranded.has(registry.master) || input.claim.comparison?.master !== undefined) return
     // The policy at the time of the claim counts, which may be another than at that of a report (PO1).
     const { masterTtlMs, suspectAfterMs } = registry.policy
+    const isDark = registry.syncSet.some((node) => this.#dark.get(node)?.includes(registry.master))
+    const answerMs = Math.min(suspectAfterMs / 2, isDark ? 50 : Infinity)
     for (const node of registry.nodes.keys()) {
       const sign = this.#signs.get(node)
       if (sign === undefined || !sameToken(sign.token, registry) || sign.ageMs >= suspectAfterMs) continue
-      const answerDueAt = (sign.askedAt ?? Infinity) + suspectAfterMs / 2 + 2 * sign.roundTripMs
+      const answerDueAt = (sign.askedAt ?? Infinity) + answerMs + 2 * sign.roundTripMs
       const endsAt = Math.min(sign.heardAt + masterTtlMs, answerDueAt)
       if (now >= endsAt - CLOCK_SLACK_MS) continue
       const what = `${input.claim.node} is granted on ${kind}, but by the report of ${node}, ${registry.master} was heard ${now - sign.heardAt} ms ago`
@@ -59,6 +63,7 @@ export class LivingMasters {
   /** Only the last report of a node counts: a master may have stalled or resigned since the one before. */
   #reported({ master }: FoundedRegistry, node: NodeId, report: Report, now: number): void {
     const { token, role, stalled, heardMasterMs, roundTripMs = Infinity } = report
+    this.#dark.set(node, report.dark ?? [])
     if (report.stranded === true) this.#stranded.add(node)
     else this.#stranded.delete(node)
     const ageMs = node !== master ? heardMasterMs : role === 'master' && !stalled ? 0 : null

@@ -1,7 +1,9 @@
 /** Transactions whose clients wait for an answer. Everything that is kept for a transaction is removed with it. */
+
 import { sameBytes } from '@baton/shared/base/codec/same-bytes'
 import type { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, NodeId, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Submitted } from '../../../api/node-service.ts'
 
@@ -22,7 +24,7 @@ export interface Waiting {
   clients: Client[]
   /** Where a copy was sent. Only that node may answer, because any other could invent receipts. */
   asked: { readonly request: number; readonly to: NodeId; readonly signed: SignedTransaction } | null
-  /** Executed by this master at that height, which is not held yet. */
+  /** Executed here at that height, which is not final yet. */
   executedAt: Height | null
   /** On its way into the mempool of this master. */
   isTakenIn: boolean
@@ -30,6 +32,8 @@ export interface Waiting {
   mayBeSpread: boolean
   /** How often an observer has repeated its gossip. */
   repeats: number
+  /** FL9: for which height it last went around the master. */
+  detouredAt: number
 }
 
 /** LE32: a key that has more than this forwarded and unanswered sends a burst. */
@@ -73,6 +77,7 @@ export class WaitingSubmissions {
       isTakenIn: false,
       mayBeSpread: false,
       repeats: 0,
+      detouredAt: 0,
     }
     this.#all.set(id, waiting)
     return waiting
@@ -114,6 +119,21 @@ export class WaitingSubmissions {
     const bytes = (before?.bytes ?? 0) + change
     if (bytes === 0) this.#forwarded.delete(sender)
     else this.#forwarded.set(sender, { bytes, isBurst: before?.isBurst === true || bytes > BURST_BYTES })
+  }
+
+  /** FL9: the transactions that have not gone around the master for this height, as many as one message takes. */
+  takeForDetour(height: number): Uint8Array[] {
+    const taken: Uint8Array[] = []
+    let room: number = LIMITS.offeredBytes
+    for (const waiting of this.#all.values()) {
+      if (waiting.detouredAt === height || waiting.executedAt !== null) continue
+      const { bytes } = waiting.clients[0]!.signed
+      waiting.detouredAt = height
+      waiting.mayBeSpread = true
+      room -= bytes.length
+      if (taken.push(bytes) === LIMITS.blockTransactions || room <= 0) break
+    }
+    return taken
   }
 
   askedIn(request: number): Waiting | undefined {

@@ -37,6 +37,7 @@ final class Nodes {
   /** Those that are open. A subscription that nobody iterates would not notice that its client is closed. */
   final Set<EventStream> streams = ConcurrentHashMap.newKeySet();
   private final Genesis genesis;
+  private final SecondCopies copies = new SecondCopies();
   private volatile boolean isClosed;
 
   Nodes(List<Node> all, Genesis genesis, long attemptMs, long retryForMs) {
@@ -91,8 +92,11 @@ final class Nodes {
         if (node.isLost() && isNotFound(refusals)) continue;
         boolean takesStale = stale == Stale.LAST_RESORT && (round > 0 || all.size() == 1);
         try {
-          T result = work.apply(new Attempt(node, deadline, isFirst, stale == Stale.HARMLESS, takesStale));
-          node.served();
+          var attempt = new Attempt(node, deadline, isFirst, stale == Stale.HARMLESS, takesStale);
+          T result = work.apply(attempt);
+          // The first node may lack the block, so the next calls begin elsewhere.
+          if (attempt.isByCopy) node.failed();
+          else node.served();
           all.stream().filter(other -> other != node).limit(READY_NODES).forEach(Node::keepReady);
           return result;
         } catch (UnavailableException | NotProvenException error) {
@@ -169,8 +173,10 @@ final class Nodes {
     final Node node;
     /** What the node has said of itself with an answer that was taken. */
     String stale;
-    /** A request has gone to a second node behind the same address. */
+    /** A request has also gone to a second node. */
     boolean wasRepeated;
+    boolean isByCopy;
+    private volatile Node.Answer ofCopy;
     long heartbeatMs = genesis.founders.heartbeatMs();
     private final long beganAt = Node.now();
     private final long deadline;
@@ -200,7 +206,23 @@ final class Nodes {
       Node.Answer answer = exchange(path, body);
       checkChain(node, answer);
       stale = answer.stale();
+      isByCopy = answer == ofCopy;
+      if (answer.status() == 200) copies.answered(Node.now() - beganAt, isByCopy);
       return node.read(answer);
+    }
+
+    /** API34: null unless the write is late. A second node may refuse what the first would take, so only its success counts. */
+    private CompletableFuture<Node.Answer> copyIfLate(String path, byte[] body, CompletableFuture<Node.Answer> first) {
+      Node second = all.stream().filter(other -> other != node && !other.isAvoided()).findFirst().orElse(null);
+      if (second == null || !copies.take(Node.now() - beganAt)) return null;
+      wasRepeated = true;
+      var copy = second.send(path, body, attemptMs);
+      copy.thenAccept(answer -> {
+        if (answer.status() != 200 || answer.isOfOther(genesis) || "other-chain".equals(answer.stale())) return;
+        ofCopy = answer;
+        first.complete(answer);
+      });
+      return copy;
     }
 
     @Override
@@ -220,6 +242,7 @@ final class Nodes {
       throwIfStopped();
       long sentAt = Node.now();
       var request = node.shared.new Request(path, body, isFirst ? attemptMs : Math.max(1, Math.min(attemptMs, deadline - sentAt)));
+      CompletableFuture<Node.Answer> copy = null;
       try (request) {
         while (true) {
           try {
@@ -228,6 +251,7 @@ final class Nodes {
             throwIfStopped();
             if (all.size() > 1) node.watch(sentAt);
             wasRepeated |= request.repeatIfLate(all.size() == 1);
+            if (body != null && copy == null) copy = copyIfLate(path, body, request.answer);
             if (node.isLost() && hasBetter(body != null)) throw node.unreachable("it is silent or cut off", null);
           } catch (InterruptedException error) {
             Thread.currentThread().interrupt();

@@ -1,0 +1,130 @@
+/** What a write waits for, in simulated time: four members of two nodes at two sites, 15 ms apart. */
+import { expect, test } from 'vitest'
+import { miscounting } from '../../sim/faults/miscounting.ts'
+import { describeWorld } from '../../support/world/checks.ts'
+import type { WorldOptions } from '../../support/world/network.ts'
+import { eventsOf } from '../../support/world/recovering.ts'
+import { clustersOf, epochOf, settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
+import type { World } from '../../support/world/world.ts'
+
+const CROSSING_MS = 15
+const TURNS = [0, 1, 2, 3]
+
+function twoSites(blocks: number, options: Partial<WorldOptions> = {}): World {
+  const world = settledWorld({ nodes: 2, wire: { mbit: 1_000, delayMs: CROSSING_MS }, ...options })
+  for (let block = 0; block <= blocks; block++) {
+    submitsUntilAcknowledged(world, 1)
+    world.run(300)
+  }
+  // Past the start-up grace of the authorities.
+  world.run(2_000)
+  return world
+}
+
+/** Until this node has executed a write that a client has sent to it. */
+function waitAt(world: World, node: string): number {
+  const [from, signed] = [world.now, world.submit(node, 'key')]
+  const isDone = () => world.answered.has(signed.id) && world.host(node).store.transaction(signed.id) !== null
+  while (!world.run(100, isDone) && world.now - from < 10_000) world.resubmit(signed)
+  expect(world.watch.found, describeWorld(world)).toEqual([])
+  return world.now - from
+}
+
+const epochs = (world: World) => clustersOf(world).map((cluster) => epochOf(world, cluster))
+const at = (world: World, site: string) => [...world.hosts.values()].filter((h) => h.site === site).map((h) => h.node)
+const darkSites = (world: World) => [...world.hosts.values()].flatMap((host) => eventsOf(host, 'site-dark'))
+
+function cutOff(world: World, site: string): void {
+  for (const node of at(world, site)) {
+    world.cutEdgeOneWay(node, 'requests')
+    for (const other of world.hosts.values()) if (other.site !== site) world.clog(node, other.node)
+  }
+}
+
+test.each(TURNS)('[GU2] a usual write crosses between the sites at most six times (turn %i)', (turn) => {
+  expect(waitAt(twoSites(turn), 'c1-n1')).toBeLessThan(7 * CROSSING_MS)
+})
+
+test.each(TURNS)('[GU2, FL10] a silent standby holds up no answer of its master (turn %i)', (turn) => {
+  const world = twoSites(turn)
+  world.freeze('c1-n2')
+  expect(waitAt(world, 'c1-n1')).toBeLessThan(350)
+})
+
+test.each([
+  { clusters: 3, durability: 'preferred' },
+  { clusters: 4, durability: 'required' },
+] as const)('[GU2] with %o, a master without its standby answers nothing from a certificate', (options) => {
+  const world = twoSites(0, options)
+  for (const node of world.hosts.keys()) if (node.startsWith('c1')) world.cutEdge(node)
+  world.freeze('c1-n2')
+  world.submit('c1-n1', 'key')
+  world.run(2_000)
+  expect(world.watch.found).toEqual([])
+})
+
+test.each(TURNS)('[FL9] a write goes around a silent master, which is not replaced meanwhile (turn %i)', (turn) => {
+  const world = twoSites(turn)
+  world.freeze('c1-n1')
+  expect(waitAt(world, 'c1-n2')).toBeLessThan(400)
+  expect(world.host('c1-n2').state.guard.token.epoch).toBe(1)
+})
+
+test('[FL9] a write goes around a master with wrong results', () => {
+  const world = twoSites(0)
+  world.miscount('c1-n1', miscounting(world.application))
+  waitAt(world, 'c1-n2')
+  world.run(100)
+  expect(waitAt(world, 'c1-n2')).toBeLessThan(400)
+})
+
+test('[FL9] a follower without clients asks no other master for blocks', () => {
+  const world = twoSites(0)
+  world.freeze('c1-n1')
+  world.run(300)
+  expect(world.host('c1-n2').state.peers.detour).not.toBeNull()
+  expect(world.host('c2-n1').state.peers.watchers.size).toBe(0)
+})
+
+test.each(TURNS)('[FL10] the turn of a silent member costs less than the propose timeout (turn %i)', (turn) => {
+  const world = twoSites(turn)
+  for (const node of ['c2-n1', 'c2-n2']) world.freeze(node)
+  expect(waitAt(world, 'c1-n1')).toBeLessThan(world.host('c1-n1').state.config.timeouts.proposeMs + 6 * CROSSING_MS)
+})
+
+test('[FL10] a proposer that is far away keeps its turns', () => {
+  const world = twoSites(8, { wire: { mbit: 1_000, delayMs: 60 } })
+  expect(eventsOf(world.host('c1-n1'), 'roundEntered').filter(({ round }) => round > 0)).toEqual([])
+})
+
+test.each(TURNS)('[EL14] the masters at a dark site are replaced before they would be suspected (turn %i)', (turn) => {
+  const world = twoSites(turn)
+  const survivor = at(world, 'y').find((node) => node.startsWith('c1'))!
+  cutOff(world, 'x')
+  expect(waitAt(world, survivor)).toBeLessThan(world.host(survivor).state.election.config.suspectAfterMs)
+})
+
+test('[EL14] a site that is only paused is not dark, and keeps its masters', () => {
+  const world = twoSites(0)
+  for (const node of at(world, 'x')) world.freeze(node)
+  world.run(400)
+  for (const node of at(world, 'x')) world.thaw(node)
+  world.run(3_000)
+  expect([darkSites(world), epochs(world)]).toEqual([[], [1, 1, 1, 1]])
+})
+
+test('[EL14] behind a firewall that drops probes, no site is ever dark', () => {
+  const world = twoSites(0, { dropsProbes: true })
+  for (const node of at(world, 'x')) world.freeze(node)
+  world.run(400)
+  for (const node of at(world, 'x')) world.thaw(node)
+  world.run(3_000)
+  expect([darkSites(world), epochs(world)]).toEqual([[], [1, 1, 1, 1]])
+})
+
+test('[EL14] one host that answers nothing is not a dark site', () => {
+  const world = twoSites(0)
+  for (const other of world.hosts.keys()) if (other !== 'c1-n1') world.clog('c1-n1', other)
+  world.run(2_000)
+  expect(eventsOf(world.host('c1-n2'), 'site-dark')).toEqual([])
+})
