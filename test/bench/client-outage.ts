@@ -106,7 +106,7 @@ async function strike(
   }
 }
 
-/** Begins writes at a steady rate, whatever becomes of earlier ones. `stop` waits for all answers, and rejects if a write has failed. */
+/** `steadyWrites` with the client library. */
 export async function steadyWriter(
   { files: { genesis } }: Pick<DemoNetwork, 'files'>,
   urls: readonly string[],
@@ -116,8 +116,17 @@ export async function steadyWriter(
 ) {
   const client = new Client({ urls, genesis, ...access })
   const submit = await participants(genesis.network, client)
+  return steadyWrites(submit, perSecond, () => client.close())
+}
+
+/** Begins writes at a steady rate, whatever becomes of earlier ones. `stop` waits for all answers, and rejects if a write has failed. */
+export function steadyWrites<Answer>(
+  submit: (put: ReturnType<typeof putNumber>) => Promise<Answer>,
+  perSecond: number,
+  close?: () => Promise<void>,
+) {
   /** In the order of their acknowledgements. */
-  const writes: { readonly beganAt: number; readonly endedAt: number }[] = []
+  const writes: { readonly beganAt: number; readonly endedAt: number; readonly answer: Answer }[] = []
   const outcomes: Promise<unknown>[] = []
   const failures: unknown[] = []
   const startedAt = performance.now()
@@ -127,7 +136,7 @@ export async function steadyWriter(
       while (outcomes.length < ((beganAt - startedAt) * perSecond) / 1_000) {
         outcomes.push(
           submit(putNumber(written++, 150)).then(
-            () => writes.push({ beganAt, endedAt: performance.now() }),
+            (answer) => writes.push({ beganAt, endedAt: performance.now(), answer }),
             (error: unknown) => failures.push(error),
           ),
         )
@@ -135,11 +144,13 @@ export async function steadyWriter(
     },
     Math.floor(1_000 / perSecond),
   )
+  /** Waits for the writes that have begun so far. */
+  const answered = () => Promise.all(outcomes)
   const stop = async () => {
     clearInterval(timer)
-    await Promise.all(outcomes)
-    await client.close()
+    await answered()
+    await close?.()
     if (failures.length > 0) throw failures[0]
   }
-  return { writes, stop }
+  return { writes, answered, stop }
 }

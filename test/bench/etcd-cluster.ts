@@ -1,9 +1,11 @@
-/** Three etcd members on this machine. */
+/** Three etcd members on this machine: on loopback, or one at each of the places x, y and z. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
+import type { Namespaces } from '../support/sites/namespaces.ts'
+import { addressOf } from '../support/sites/places.ts'
 import type { MasterFault } from './client-outage.ts'
 
 interface EtcdMember {
@@ -14,7 +16,8 @@ interface EtcdMember {
   process: ChildProcess | null
 }
 
-const NAMES = ['m1', 'm2', 'm3'] as const
+/** Each is also the place of the member. */
+const NAMES = ['x', 'y', 'z'] as const
 /** Options of etcd. */
 export type EtcdTimes = Readonly<Partial<Record<'heartbeat-interval' | 'election-timeout', number>>>
 export const DEFAULT_TIMES: EtcdTimes = {}
@@ -22,29 +25,34 @@ export const TUNED_TIMES: EtcdTimes = { 'heartbeat-interval': 10, 'election-time
 const READY_MS_MAX = 30_000
 const WRITE_EVERY_MS = 5
 const ANSWER_MS_MAX = 500
+/** The first is longer than a usual write between the places. */
+const REPEAT_MS = { first: 100, further: 25 }
 
 export class EtcdCluster {
   readonly #members: readonly EtcdMember[]
   readonly #times: EtcdTimes
+  readonly #wires: Namespaces | undefined
   #load: NodeJS.Timeout | undefined
 
-  private constructor(members: readonly EtcdMember[], times: EtcdTimes) {
+  private constructor(members: readonly EtcdMember[], times: EtcdTimes, wires: Namespaces | undefined) {
+    this.#wires = wires
     this.#members = members
     this.#times = times
   }
 
-  static async start(folder: string, times: EtcdTimes): Promise<EtcdCluster> {
+  static async start(folder: string, times: EtcdTimes, wires?: Namespaces): Promise<EtcdCluster> {
     const ports = await freePorts(2 * NAMES.length)
-    const url = (at: number) => `http://127.0.0.1:${ports[at]}`
+    const url = (name: string, at: number) => `http://${wires ? addressOf(name) : '127.0.0.1'}:${ports[at]}`
     const cluster = new EtcdCluster(
       NAMES.map((name, at) => ({
         name,
         folder: join(folder, name),
-        peer: url(2 * at),
-        client: url(2 * at + 1),
+        peer: url(name, 2 * at),
+        client: url(name, 2 * at + 1),
         process: null,
       })),
       times,
+      wires,
     )
     for (const member of cluster.#members) cluster.#start(member)
     await cluster.whole().catch((error: unknown) => {
@@ -56,13 +64,7 @@ export class EtcdCluster {
 
   /** Kills or freezes the leader. Returns how long no write succeeded, in ms, and brings the member back. */
   async strikeLeader(fault: MasterFault): Promise<number> {
-    const leader = await waitFor('a leader', READY_MS_MAX, async () => {
-      for (const member of this.#members) {
-        const { leader, header } = await this.#ask(member, 'maintenance/status', {}).catch(() => ({}) as Status)
-        if (leader !== undefined && leader === header?.member_id) return member
-      }
-      return undefined
-    })
+    const leader = await this.#leader()
     const others = this.#members.filter((member) => member !== leader)
     leader.process!.kill(fault === 'kill' ? 'SIGKILL' : 'SIGSTOP')
     const struckAt = performance.now()
@@ -71,6 +73,30 @@ export class EtcdCluster {
     else leader.process!.kill('SIGCONT')
     await this.whole()
     return silentMs
+  }
+
+  /** Makes the member at x the leader, and returns its process. */
+  leadAtX(): Promise<ChildProcess> {
+    const atX = this.#members[0]!
+    return waitFor('the leader to be at x', READY_MS_MAX, async () => {
+      const leader = await this.#leader()
+      if (leader === atX) return atX.process!
+      const { header } = await this.#ask(atX, 'maintenance/status', {})
+      await this.#ask(leader, 'maintenance/transfer-leadership', { targetID: header?.member_id }).catch(() => null)
+      return undefined
+    })
+  }
+
+  /** Writes at x. etcd loses a write that it has passed to a lost leader, so a late one is repeated at y and z in turn until any copy succeeds. */
+  async write(key: string, value: string): Promise<void> {
+    const { promise: written, resolve } = Promise.withResolvers<true>()
+    const until = performance.now() + READY_MS_MAX
+    for (let copy = 0; performance.now() < until; copy++) {
+      const member = this.#members[copy === 0 ? 0 : 1 + (copy % 2)]!
+      void this.#put(member, key, value).then((done) => done && resolve(true))
+      if (await Promise.race([written, sleep(copy === 0 ? REPEAT_MS.first : REPEAT_MS.further)])) return
+    }
+    throw new Error('etcd has not taken a write')
   }
 
   /** Waits until every member takes a write. */
@@ -87,6 +113,16 @@ export class EtcdCluster {
   stop(): void {
     clearInterval(this.#load)
     for (const { process } of this.#members) process?.kill('SIGKILL')
+  }
+
+  #leader(): Promise<EtcdMember> {
+    return waitFor('a leader', READY_MS_MAX, async () => {
+      for (const member of this.#members) {
+        const { leader, header } = await this.#ask(member, 'maintenance/status', {}).catch(() => ({}) as Status)
+        if (leader !== undefined && leader === header?.member_id) return member
+      }
+      return undefined
+    })
   }
 
   /** When a write first succeeds. A member holds back writes while it has no leader, so new ones are sent all the time. */
@@ -109,8 +145,8 @@ export class EtcdCluster {
     await waitFor(`a write at ${member.name}`, READY_MS_MAX, () => this.#put(member))
   }
 
-  async #put(member: EtcdMember): Promise<boolean> {
-    const write = { key: btoa(member.name), value: btoa('value') }
+  async #put(member: EtcdMember, key = member.name, value = 'value'): Promise<boolean> {
+    const write = { key: btoa(key), value: btoa(value) }
     const answer = await this.#ask(member, 'kv/put', write).catch(() => null)
     return answer?.header !== undefined
   }
@@ -135,7 +171,7 @@ export class EtcdCluster {
       ...this.#times,
     }
     const args = Object.entries(options).flatMap(([option, value]) => [`--${option}`, String(value)])
-    member.process = spawn('etcd', args, { stdio: 'ignore' })
+    member.process = this.#wires?.start(name, args, `${folder}.log`, 'etcd') ?? spawn('etcd', args, { stdio: 'ignore' })
   }
 }
 

@@ -1,61 +1,91 @@
-/** One loss and its return, as the first process of new namespaces: `losses-run.ts LOSS FOLDER`. The last line has the figures as JSON. */
+/** One loss and its return, as the first process of new namespaces: `losses-run.ts PLAN FOLDER`. The plan and the last line are JSON. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterId, Height, Round } from '@baton/shared/base/ids'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
+import { clusterViews, readStatuses } from '../../node-runtime/src/trial/local-network/node-status.ts'
 import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
-import { BETWEEN_SITES } from '../support/sites/faults.ts'
-import { Namespaces } from '../support/sites/namespaces.ts'
 import { SitesNetwork } from '../support/sites/network.ts'
 import { steadyWriter } from './client-outage.ts'
-import { LOSSES, type LossRun, MASTER, STANDBY, WRITES_PER_SECOND } from './losses.ts'
-import { median } from './statistics.ts'
+import { LOSSES, type LossPlan, type LossRun, MEMBERS } from './losses.ts'
+import {
+  AFTER_MS,
+  aim,
+  BEFORE_MS,
+  finish,
+  LOSS_MS_MAX,
+  openWires,
+  outlast,
+  WRITES_PER_SECOND,
+  waitsOf,
+} from './losses-method.ts'
+import { processorMs } from './processor-time.ts'
+import { median, round } from './statistics.ts'
 
-/** Longer than the grace time of an arbiter that has just started. */
-const BEFORE_MS = 5_000
-/** A write can be late after the chain has gone on, or after the network is whole. */
-const AFTER_MS = 4_000
-const LOSS_MS_MAX = 60_000
+/** Young processes spend much of their time on compiling. */
+const WITHOUT_LOSS_MS = { warmUp: 10_000, measured: 20_000 }
 
-const [{ strike, isFailover, prepare }, folder] = [LOSSES[process.argv[2]!]!, process.argv[3]!]
-const wires = await Namespaces.open()
-await wires.change([...BETWEEN_SITES, 'xz', 'zx', 'yz', 'zy'], { delayMs: 15 })
-const network = await SitesNetwork.start(wires, folder, { preset: 'lan', isIdle: true, prepare })
-const urls = [MASTER, STANDBY].map((name) => network.files.nodes.find(({ node }) => node === name)!.apiAddress)
-const { writes, stop } = await steadyWriter(network, urls, WRITES_PER_SECOND)
-// The loss meets a write at any point.
-await sleep(BEFORE_MS + (Math.random() * 1_000) / WRITES_PER_SECOND)
-if ((await network.masters())[0]?.node !== MASTER)
-  throw new Error('the master has changed without a fault: this machine is too busy')
+const { name, nodes: nodesPerCluster, checkout, turn, offsetMs, withReturn } = JSON.parse(process.argv[2]!) as LossPlan
+const { strike, isFailover, prepare } = LOSSES[name]!
+const layout = { preset: 'lan', isIdle: true, nodesPerCluster, checkout, prepare } as const
+const network = await SitesNetwork.start(await openWires(), process.argv[3]!, layout)
+const { nodes } = network.files
+const own = nodes.filter(({ cluster }) => cluster === 'c1')
+const urls = own.map(({ apiAddress }) => apiAddress)
+const writer = await steadyWriter(network, urls, WRITES_PER_SECOND, network.checkout.BatonClient)
+await sleep(BEFORE_MS)
+if (!(await hasPlannedRoles())) finish(null)
 
-const [lostAt, lostOn] = [performance.now(), Date.now()]
-const bringBack = await strike(network)
-await waitFor('a write', LOSS_MS_MAX, () => writes.some(({ beganAt }) => beganAt > lostAt))
-const leads = isFailover ? (await waitFor('the standby to lead', LOSS_MS_MAX, promotedOn)) - lostOn : null
-await sleep(AFTER_MS)
-
-const backAt = performance.now()
-await bringBack()
-// Asking all nodes for their status takes processor time.
-await sleep(AFTER_MS)
-await network.whole(LOSS_MS_MAX)
-await sleep(AFTER_MS)
-await stop()
+const figures = await (strike ? withLoss(strike) : withoutLoss())
+await writer.stop()
 if (network.problems.length > 0) throw new Error(network.problems.join('; '))
+finish(figures)
 
-const figures: LossRun = {
-  usual: median(waitsBetween(lostAt - BEFORE_MS / 2, lostAt)),
-  longest: Math.max(...waitsBetween(lostAt, backAt)),
-  longestAtReturn: Math.max(...waitsBetween(backAt, Number.POSITIVE_INFINITY)),
-  leads,
+async function withLoss(lose: NonNullable<typeof strike>): Promise<LossRun> {
+  const nextProposer = (height: number) => proposer(MEMBERS as ClusterId[], (height + 1) as Height, 0 as Round)
+  await aim(writer, offsetMs, ({ height }) => nextProposer(height) === turn)
+  const [lostAt, lostOn] = [performance.now(), Date.now()]
+  const bringBack = await lose(network)
+  const failover = isFailover && {
+    leads: round((await waitFor('the standby to lead', LOSS_MS_MAX, () => promotedAfter(lostOn))) - lostOn, 0),
+  }
+  const ofLoss = { ...(await outlast(writer, lostAt)), ...failover }
+  if (!withReturn) return ofLoss
+
+  const backAt = performance.now()
+  await bringBack()
+  // Asking all nodes for their status takes processor time.
+  await sleep(AFTER_MS)
+  await network.whole(LOSS_MS_MAX)
+  await sleep(AFTER_MS)
+  await writer.answered()
+  return { ...ofLoss, longestAtReturn: Math.max(...waitsOf(writer, backAt)) }
 }
-console.log(JSON.stringify(figures))
-// The kernel then ends every other process of the run.
-process.exit(0)
 
-/** Of the writes that have ended in this time. */
-function waitsBetween(from: number, until: number): number[] {
-  return writes.filter(({ endedAt }) => endedAt > from && endedAt <= until).map((one) => one.endedAt - one.beganAt)
+async function withoutLoss(): Promise<LossRun> {
+  const read = async () => {
+    // Both readings follow an acknowledgement at once, so that whole blocks lie between them.
+    await aim(writer, 0, () => true)
+    const ms = nodes.reduce((sum, { node }) => sum + processorMs(network.pidOf(node)), 0)
+    return { at: performance.now(), height: writer.writes.at(-1)!.answer.height, ms }
+  }
+  await sleep(WITHOUT_LOSS_MS.warmUp)
+  const before = await read()
+  await sleep(WITHOUT_LOSS_MS.measured)
+  const after = await read()
+  const waits = waitsOf(writer, before.at)
+  const perBlock = round((after.ms - before.ms) / (after.height - before.height))
+  return { usual: median(waits), longest: Math.max(...waits), perBlock }
 }
 
-function promotedOn(): number | undefined {
-  const line = /^.*"event":"promoted".*\n/m.exec(network.logOf(STANDBY))
-  return line === null ? undefined : (JSON.parse(line[0]) as { at: number }).at
+/** Every member has its first node as master, and its second as standby. */
+async function hasPlannedRoles(): Promise<boolean> {
+  return clusterViews(nodes, await readStatuses(nodes)).every(
+    ({ cluster, master, syncSet }) => master === `${cluster}-n1` && syncSet.includes(`${cluster}-n2`),
+  )
+}
+
+/** When another node of c1 has become master. */
+function promotedAfter(lostOn: number): number | undefined {
+  const lines = own.slice(1).flatMap(({ node }) => network.logOf(node).match(/^.*"event":"promoted".*\n/gm) ?? [])
+  return lines.map((line) => (JSON.parse(line) as { at: number }).at).find((at) => at >= lostOn)
 }

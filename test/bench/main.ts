@@ -4,6 +4,7 @@
  *     npm run bench -- --runs 20 --only kill,member-kill,freeze,site,throughput,bulk,footprint,growth,standby,pressure --load-minutes 10 --fsync 0,5
  *     npm run bench -- --only client --runs 9
  *     npm run bench -- --only against-release --without-dalek
+ *     npm run bench -- --only losses --runs 4 --losses none,silent,site --loss-nodes 2 --turns c1,c3 --against ../other --without-return --without-etcd
  *     npm run bench -- --only closed-api --runs 20
  *     npm run bench -- --only steady --load-minutes 10
  *     npm run bench -- --only age --age-minutes 120
@@ -19,11 +20,12 @@
  *     npm run bench -- --only rate --members 16 --cluster-nodes 1 --preset metro --requests 96 --keys 64 --seconds 30
  *     npm run bench -- --only registry --nodes 1000 --count-seconds 120
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { lockMachine } from '../checks/lock.ts'
+import { LOSSES, MEMBERS } from './losses.ts'
 import { measureMachine } from './machine.ts'
 import { FOREIGN, ON_EACH_DISK, ONCE } from './parts.ts'
 import { publishedProgram } from './program.ts'
@@ -32,10 +34,22 @@ import { SATURATING } from './throughput.ts'
 const PARTS = { ...ON_EACH_DISK, ...ONCE, ...FOREIGN }
 
 const {
-  values: { 'without-dalek': withoutDalek, ...values },
+  values: {
+    'without-dalek': withoutDalek,
+    'without-return': withoutReturn,
+    'without-etcd': withoutEtcd,
+    against,
+    ...values
+  },
 } = parseArgs({
   options: {
     'without-dalek': { type: 'boolean', default: false },
+    'without-return': { type: 'boolean', default: false },
+    'without-etcd': { type: 'boolean', default: false },
+    against: { type: 'string' },
+    losses: { type: 'string', default: Object.keys(LOSSES).join(',') },
+    'loss-nodes': { type: 'string', default: '2,3' },
+    turns: { type: 'string', default: MEMBERS.join(',') },
     runs: { type: 'string', default: '20' },
     only: { type: 'string', default: Object.keys({ ...ON_EACH_DISK, ...ONCE }).join(',') },
     'load-minutes': { type: 'string', default: '10' },
@@ -78,6 +92,12 @@ function count(option: keyof typeof values): number {
   return value
 }
 
+function chosen(option: keyof typeof values, known: readonly string[]): string[] {
+  const names = values[option].split(',')
+  if (!names.every((name) => known.includes(name))) refuse(`--${option} takes a list of: ${known.join(', ')}`)
+  return names
+}
+
 const runs = count('runs')
 const ageMinutes = Number(values['age-minutes'])
 if (!(ageMinutes > 0 && Number.isFinite(ageMinutes))) refuse('--age-minutes must be a number above 0')
@@ -88,6 +108,16 @@ const registry = { nodes: count('nodes'), seconds: count('count-seconds') }
 const rate = {
   network: { clusters: count('members'), nodesPerCluster: count('cluster-nodes'), preset: preset('preset') },
   load: { requests: count('requests'), keys: count('keys'), seconds: count('seconds') },
+}
+if (against !== undefined && !existsSync(join(against, 'node_modules/@baton')))
+  refuse('--against must be the folder of a checkout in which `npm ci` has run')
+const losses = {
+  names: chosen('losses', Object.keys(LOSSES)),
+  layouts: chosen('loss-nodes', ['2', '3']).map(Number),
+  turns: chosen('turns', MEMBERS),
+  against: against === undefined ? null : resolve(against),
+  withReturn: !withoutReturn,
+  withEtcd: !withoutEtcd,
 }
 
 await lockMachine('npm run bench')
@@ -108,6 +138,7 @@ const settings = {
   largeRecords,
   registry,
   rate,
+  losses,
   machine,
 }
 const folder = join(import.meta.dirname, '../../bench-results')

@@ -19,7 +19,7 @@ import { measureFootprint } from './footprint.ts'
 import { measureGrowth } from './growth.ts'
 import { type JoinOptions, measureJoin } from './join.ts'
 import { measureLargeState } from './large-state.ts'
-import { lossRows, measureLosses } from './losses.ts'
+import { type LossOptions, lossRows, measureLosses } from './losses.ts'
 import type { Machine } from './machine.ts'
 import { measureMemberChanges } from './member-changes.ts'
 import { measureNarrowLinks } from './narrow-link.ts'
@@ -55,6 +55,7 @@ export interface Settings {
   readonly registry: { readonly nodes: number; readonly seconds: number }
   /** Of the part `rate`. */
   readonly rate: { readonly network: Omit<BenchOptions, 'injectFsyncMs'>; readonly load: FullLoad }
+  readonly losses: LossOptions
   readonly machine: Machine
 }
 
@@ -155,7 +156,7 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
         rows.amount(`Cosmos SDK, ${fault} → missed, at most`, Math.max(...missed), 'blocks'),
       ),
   ),
-  losses: part(({ runs }) => measureLosses(runs), lossRows),
+  losses: part(({ runs, losses }) => measureLosses(runs, losses), lossRows),
   'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
   verifier: part(
     async () => measureVerifiers(),

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import { CometbftChain } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { neededCometbft } from '../../node-runtime/src/trial/local-network/cometbft/program.ts'
+import { toolEnvironment } from '../checks/tools.ts'
 import { clientOutages, MASTER_FAULTS, type MasterFault } from './client-outage.ts'
 import { loadedRate } from './cometbft-rates.ts'
 import { EtcdCluster, type EtcdTimes, TUNED_TIMES } from './etcd-cluster.ts'
@@ -50,8 +51,9 @@ const TIMEOUTS = {
   default: { timeout_propose: '3s', timeout_prevote: '1s', timeout_precommit: '1s', timeout_commit: '1s' },
 } as const
 
-/** @throws BatonError CONFIG_INVALID without etcd */
+/** Adds the tools that the checks have installed to PATH. @throws BatonError CONFIG_INVALID without etcd */
 export function needEtcd(): void {
+  process.env.PATH = toolEnvironment().PATH
   if (spawnSync('etcd', ['--version']).error !== undefined)
     throw new BatonError('CONFIG_INVALID', 'etcd is not installed')
 }
@@ -99,7 +101,7 @@ export async function measureBesideManyCometbft(turns: number): Promise<BesideMa
   return all
 }
 
-export async function etcdOutages(
+async function etcdOutages(
   fault: MasterFault,
   times: EtcdTimes,
   perSecond: number,

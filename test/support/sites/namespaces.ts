@@ -36,10 +36,10 @@ export class Namespaces {
     return namespaces
   }
 
-  /** Starts a script of Node at a place. */
-  start(place: string, script: readonly string[], logFile: string): ChildProcess {
+  /** Starts a script of Node at a place, or another program with these arguments. */
+  start(place: string, words: readonly string[], logFile: string, program = process.execPath): ChildProcess {
     const log = openSync(logFile, 'a')
-    return spawn('nsenter', [...this.#inside(place), process.execPath, ...script], { stdio: ['ignore', log, log] })
+    return spawn('nsenter', [...this.#inside(place), program, ...words], { stdio: ['ignore', log, log] })
   }
 
   async change(ways: readonly Way[], change: Partial<WireState>): Promise<void> {

@@ -1,18 +1,14 @@
-/** Four clusters of two nodes at the sites x and y, the control plane at z, and a client for each site that writes through the nodes there. */
+/** Four clusters at the sites x and y, the control plane at z, and a client for each site that writes through the nodes there. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
-import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { signAction } from '../../../node-runtime/src/client/sign.ts'
-import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
 import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
-import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
-import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
-import { HEAP_OPTIONS } from '../../../node-runtime/src/platform/program/heap-options.ts'
 import { check } from '../../../node-runtime/src/trial/local-network/checker/check.ts'
 import type { Judgement } from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
 import type { Submit } from '../../../node-runtime/src/trial/local-network/load/load.ts'
@@ -24,6 +20,7 @@ import {
   readStatuses,
 } from '../../../node-runtime/src/trial/local-network/node-status.ts'
 import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
+import { type Checkout, loadCheckout } from './checkout.ts'
 import type { Namespaces } from './namespaces.ts'
 import { addressOf } from './places.ts'
 
@@ -39,8 +36,12 @@ export interface Layout {
   readonly preset?: TimingPreset
   /** For a measurement with a client of its own: the sites have no clients, and the nodes no journal of their votes. */
   readonly isIdle?: true
+  /** Default: 2. A third node is at the site of the first. */
+  readonly nodesPerCluster?: number
+  /** The folder of the checkout that makes the files, and whose programs and client run. Default: this one. */
+  readonly checkout?: string
   /** Changes the files before any process starts. */
-  readonly prepare?: ((files: NetworkFiles) => void) | undefined
+  readonly prepare?: ((files: NetworkFiles, checkout: Checkout) => void) | undefined
 }
 
 const RELAY = `${addressOf('z')}:7400`
@@ -53,6 +54,7 @@ const RETRY_FOR_MS = 120_000
 
 export class SitesNetwork {
   readonly wires: Namespaces
+  readonly checkout: Checkout
   /** Writes that have failed, and processes that have ended by themselves. */
   readonly problems: string[] = []
   readonly #files: NetworkFiles
@@ -65,19 +67,21 @@ export class SitesNetwork {
   #submitBurst: Submit | undefined
   readonly #clients: NodeJS.Timeout[] = []
 
-  private constructor(wires: Namespaces, files: NetworkFiles) {
+  private constructor(wires: Namespaces, checkout: Checkout, files: NetworkFiles) {
     this.wires = wires
+    this.checkout = checkout
     this.#files = files
   }
 
   /** Resolves when the network is whole, with the masters of c1 and c2 at x and those of c3 and c4 at y. */
   static async start(wires: Namespaces, folder: string, layout: Layout): Promise<SitesNetwork> {
-    const { closed = {}, relay, preset = 'metro', isIdle = false } = layout
-    const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 2 }).map(({ cluster, nodes }) => ({
+    const { closed = {}, relay, preset = 'metro', isIdle = false, nodesPerCluster = 2 } = layout
+    const checkout = await loadCheckout(layout.checkout)
+    const clusters = planLayout({ layout: 'two-company', nodesPerCluster }).map(({ cluster, nodes }) => ({
       cluster,
       nodes: nodes.map((node) => ({ ...node, site: closed[cluster] ?? node.site })),
     }))
-    const files = await createNetwork({
+    const files = await checkout.createNetwork({
       network: 'sites',
       out: folder,
       clusters,
@@ -87,10 +91,10 @@ export class SitesNetwork {
       links: { dialOnly: Object.keys(closed), relays: relay ? [RELAY] : [] },
       // The checker reads the chains over plain HTTP, and each client has a key that no member has admitted.
       settings: { voteJournal: !isIdle, isApiClosed: false },
-      worker: await bundledWorker(),
+      worker: await checkout.bundledWorker(),
     })
-    layout.prepare?.(files)
-    const network = new SitesNetwork(wires, files)
+    layout.prepare?.(files, checkout)
+    const network = new SitesNetwork(wires, checkout, files)
     const options = ['--authority-key', files.authorityKeyFile, '--listen', CONTROL_PLANE]
     network.#start('control-plane', 'z', ['control-plane', 'run', join(folder, 'control-plane'), ...options])
     const ofRelay = ['--genesis', files.genesisFile, '--data', join(folder, 'relay'), '--listen', RELAY]
@@ -105,6 +109,10 @@ export class SitesNetwork {
 
   get files(): NetworkFiles {
     return this.#files
+  }
+
+  pidOf(name: string): number {
+    return this.#processes.get(name)!.pid!
   }
 
   signal(name: string, signal: NodeJS.Signals): void {
@@ -218,7 +226,7 @@ export class SitesNetwork {
   #start(name: string, place: string, command: readonly string[]): void {
     const child = this.wires.start(
       place,
-      [...HEAP_OPTIONS, batonScript(), ...command],
+      [...this.checkout.HEAP_OPTIONS, this.checkout.batonScript(), ...command],
       join(this.#files.folder, `${name}.log`),
     )
     this.#processes.set(name, child)
@@ -229,7 +237,7 @@ export class SitesNetwork {
 
   async #startClient(site: Site): Promise<void> {
     const urls = this.#files.nodes.filter((node) => node.site === site).map(({ apiAddress }) => apiAddress)
-    const client = new BatonClient({ urls, route: 'turn', retryForMs: RETRY_FOR_MS })
+    const client = new this.checkout.BatonClient({ urls, route: 'turn', retryForMs: RETRY_FOR_MS })
     this.#submit[site] = await participants(this.#files.genesis.network, client)
     const signer = { network: this.#files.genesis.network, pair: await generateKeyPair() }
     if (site === 'x')
