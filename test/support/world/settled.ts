@@ -30,11 +30,11 @@ export function epochOf(world: World, cluster: string): number {
   return world.masterOf(cluster)?.state.guard.token.epoch ?? 0
 }
 
-/** Clients send `count` transactions and wait for all answers. */
+/** Clients send `count` transactions and wait for all answers, and until a master has held their decisions. */
 export function submitsUntilAcknowledged(world: World, count: number, withinMs = 10_000): void {
   const ids = Array.from({ length: count }, (_, i) => world.submit('c1-n1', `key-${world.now}-${i}`).id)
   expect(
-    world.run(withinMs, () => ids.every((id) => world.acknowledged.has(id))),
+    world.run(withinMs, () => ids.every((id) => world.acknowledged.has(id) && world.watch.heldIds.has(id))),
     describeWorld(world),
   ).toBe(true)
 }

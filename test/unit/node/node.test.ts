@@ -185,6 +185,7 @@ test('[EL6 GU5] a node that lost its disk catches up from blocks and can be elec
     diagnosis(),
   ).toBe(true)
   acknowledges(5)
+  world.run(100)
   expect(lost(world)).toEqual([])
 }, 30_000)
 

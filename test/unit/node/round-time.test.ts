@@ -176,6 +176,8 @@ describe('the round time stays short', () => {
   ])('[FL5] when $faulty of $clusters members propose late', ({ clusters, faulty }) => {
     const world = masters({ clusters })
     for (const cluster of faulty) world.host(`${cluster}-n1`).slowness.linkMs = 120
+    const ms = new Map(faulty.map((cluster) => [world.host(`${cluster}-n1`).node, 240]))
+    for (const host of world.hosts.values()) host.feed({ kind: 'roundTrips', ms })
     for (let block = 0; block < clusters + 6; block++) {
       expect(blocks(world, 1)).toEqual([0])
       expect(roundTimeOf(world)).toBeLessThan(50)
