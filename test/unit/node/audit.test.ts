@@ -108,8 +108,8 @@ test('[NW5] an active order reaches an authority despite lost messages and a res
 })
 
 test('[NW5] a cluster without votes at many heights in a row gets another master, without a bar', () => {
-  const { world, about } = auditedWorld({ audit: { missedInARow: 2 }, siteOf: () => 'x' })
-  // The other masters and this one cannot reach each other. Its standby reaches them all, but passes no votes on at one site.
+  const { world, about } = auditedWorld({ audit: { missedInARow: 2 } })
+  // The other masters and this one cannot reach each other. Its standby reaches them all.
   for (const node of ['c2-n1', 'c3-n1', 'c4-n1']) world.clog('c1-n1', node)
   decides(world, 14, switched(world))
   expect(world.masterOf('c1')?.node, describeWorld(world)).toBe('c1-n2')

@@ -87,8 +87,7 @@ function isolated(world: World, node: NodeId): void {
 }
 
 test('[RC2] an old master that is one height ahead of all others, and has proposed there, is not contradicted', () => {
-  // At one site, no standby passes a vote on.
-  const world = worldToRecover({ siteOf: () => 'x' })
+  const world = worldToRecover()
   const next = untilTurnOfC1(world)
   submitsUntilAcknowledged(world, 1)
   world.run(200)

@@ -44,8 +44,7 @@ function unseenPrecommit(): {
   readonly block: string
   readonly oldDisk: Host['disk']
 } {
-  // At one site, no standby passes a vote on.
-  const world = worldToRecover({ siteOf: () => 'x' })
+  const world = worldToRecover()
   const height = untilTurnOfC1(world)
   const oldDisk = world.host('c1-n1').disk.copy()
   killCluster(world, 'c4')

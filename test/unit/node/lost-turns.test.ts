@@ -23,10 +23,10 @@ function roundsDecided(world: World, since: number): readonly number[] {
     .events.flatMap(({ at, event }) => (at > since && event.kind === 'decided' ? [event.round] : []))
 }
 
-test('[NW3 L57] the turns of a silent master are skipped after the first, and awaited again once it votes', () => {
+test('[NW3 L57, FL10] the turns of a silent master take no timeout, and are awaited again once it votes', () => {
   const world = settledWorld({ nodes: 2 })
   for (const { node } of world.nodesOf('c4')) world.freeze(node)
-  expect(slowBlocks(world, 12)).toBe(1)
+  expect(slowBlocks(world, 12)).toBe(0)
   for (const { node } of world.nodesOf('c4')) world.thaw(node)
   world.run(1_500)
   slowBlocks(world, 1)

@@ -324,8 +324,7 @@ test('[NW3] a master that missed a token learns of it from the node that shows v
  * verify the certificate or catch up with it.
  */
 test('[NW3] a certificate has the credential of a vote whose cluster has switched again before the decision', () => {
-  // At one site, no standby passes a vote on.
-  const world = settledWorld({ siteOf: () => 'x' })
+  const world = settledWorld()
   submitsUntilAcknowledged(world, 1)
   world.run(500)
   const follower = world.host('c1-n3')

@@ -49,7 +49,7 @@ describe.each([
 test.each([true, false])(
   '[PL1] a master whose votes do not arrive is replaced within 30 s (needed: %s)',
   (isNeeded) => {
-    const world = measured({ tamper: (_, __, message) => (message.t === 'vote' || message.t === 'passOn' ? null : message) }, isNeeded)
+    const world = measured({ tamper: (_, __, message) => (message.t === 'vote' ? null : message) }, isNeeded)
     world.host('c1-n1').traitor = true
     expect(isMoved(world)).toBe(true)
     expect(errorsOf(world)).toMatchObject([{ from: 'standby', counts: { 'missed-votes': 3 } }])

@@ -8,6 +8,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Body, LeftOutBlock, Named, WantBody } from '../../../formats/named-blocks.ts'
 import type { MessageWithBlocks, PeerMessage } from '../../../formats/peer-messages.ts'
+import { proposalOf } from '../../chain/consensus/proposal-book.ts'
 import type { NodeInput } from '../io.ts'
 import { tipHeight } from '../state.ts'
 import { blocksIn, findBlock, type NamingPorts, NO_BYTES, withBlocks } from './block-names.ts'
@@ -226,7 +227,12 @@ export class BlockFetches {
     const state = this.#ports.state()
     if (message.t === 'append') return this.#ports.now() - since > ENTRIES_MS
     if (message.t === 'blocks') return state.log.catchUp?.request !== message.request || state.log.catchUp.peer !== from
-    return message.proposal.height <= tipHeight(state) || this.#ports.now() - since > LIMITS.fetchMs
+    const { height, round, block } = message.proposal
+    // FL2: the answer to a question about the height may follow right behind the proposal.
+    const { consensus } = state
+    if (consensus.kind === 'running' && consensus.height === height && proposalOf(consensus.proposals, round, block))
+      return true
+    return height <= tipHeight(state) || this.#ports.now() - since > LIMITS.fetchMs
   }
 
   #tickSoon(): void {

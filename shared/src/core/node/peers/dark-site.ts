@@ -36,6 +36,7 @@ export function watchSites(step: CurrentStep): void {
     setPeers(step, { siteSilence: { level: 'quiet', nodes } })
     return
   }
+  if (knocks.hasNewLinks) setPeers(step, { knocks: { ...knocks, hasNewLinks: false } })
 }
 
 export function hearKnocks(step: CurrentStep, { results }: Extract<NodeInput, { kind: 'knocked' }>): void {
@@ -44,20 +45,22 @@ export function hearKnocks(step: CurrentStep, { results }: Extract<NodeInput, { 
   const answers = new Map(knocks.answers)
   for (const [node, result] of results)
     if (links.has(node)) answers.set(node, answers.get(node) || result !== 'timeout')
-  setPeers(step, { knocks: { answers, nextAt: (context.now + patienceMs(state.config.election) / 2) as Instant } })
+  setPeers(step, {
+    knocks: { ...knocks, answers, nextAt: (context.now + patienceMs(state.config.election) / 2) as Instant },
+  })
   if (siteSilence === null) return
   const isDark = results.every(([, result]) => result === 'timeout')
   setPeers(step, { siteSilence: isDark ? { ...siteSilence, level: 'dark' } : null })
   if (isDark) step.events.push({ kind: 'site-dark', nodes: siteSilence.nodes })
 }
 
-/** Called with each input. Whatever comes from a silent site ends its silence. */
-export function hearSite(step: CurrentStep, input: NodeInput): void {
-  const { siteSilence } = step.state.peers
-  if (siteSilence === null) return
+/** Whatever comes from a silent site ends its silence. Returns whether it has. */
+export function hearSite(step: CurrentStep, input: NodeInput): boolean {
   const isFromPeer = input.kind === 'arriving' || (input.kind === 'link' && input.up)
   const from = isFromPeer ? input.peer : 'from' in input ? input.from : null
-  if (siteSilence.nodes.some((node) => node === from)) setPeers(step, { siteSilence: null })
+  const isHeard = step.state.peers.siteSilence?.nodes.some((node) => node === from) === true
+  if (isHeard) setPeers(step, { siteSilence: null })
+  return isHeard
 }
 
 function knock(step: CurrentStep, peers: readonly NodeId[], withinMs: number): void {

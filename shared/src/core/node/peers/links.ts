@@ -17,7 +17,7 @@ export function noteLink(step: CurrentStep, input: Extract<NodeInput, { kind: 'l
     else if (input.site !== undefined) far.set(peer, input.site)
   }
   const fitness = new Map([...peers.fitness].filter(([node]) => node !== peer))
-  setPeers(step, { links, near, far, old, fitness, knocks: { ...peers.knocks, answers } })
+  setPeers(step, { links, near, far, old, fitness, knocks: { ...peers.knocks, answers, hasNewLinks: true } })
 }
 
 export function noteRoundTrips(step: CurrentStep, measured: ReadonlyMap<NodeId, number>): void {
