@@ -89,8 +89,15 @@ describe('a large block', () => {
   })
 
   test('[FL7] is not slower on a wide link than a whole copy for each node', () => {
-    const whole = withBounds({ ...LIMITS, unnamedBlockBytes: Infinity }, () => writeBlocks(twoSites(), 8))
-    expect(writeBlocks(twoSites(), 8)).toBeLessThanOrEqual(whole)
+    // A standby passes on only a proposal that is not named (GU2). So that both go the same way, none does here.
+    const longestWait = () => {
+      const world = twoSites()
+      const ms = new Map([...world.hosts.keys()].map((node) => [node, 0]))
+      for (const host of world.hosts.values()) host.feed({ kind: 'roundTrips', ms })
+      return writeBlocks(world, 8)
+    }
+    const whole = withBounds({ ...LIMITS, unnamedBlockBytes: Infinity }, longestWait)
+    expect(longestWait()).toBeLessThanOrEqual(whole)
   })
 
   test.each(Object.keys(LIES))('[FL7] comes from its sender in time, and then at once, if a neighbour %s', (lie) => {
