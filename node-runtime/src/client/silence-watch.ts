@@ -55,6 +55,11 @@ export class SilenceWatch {
     return this.#condition
   }
 
+  /** How long the node has answered nothing, while calls wait for it. */
+  get quietMs(): number {
+    return performance.now() - this.#quietSince
+  }
+
   /** No call that waits at the node can expect an answer soon. */
   get isLost(): boolean {
     return this.#condition === 'silent' || this.#condition === 'cut-off'

@@ -186,6 +186,10 @@ final class Node {
     return cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException || cause instanceof SSLHandshakeException;
   }
 
+  synchronized long quietMs() {
+    return now() - heardAt;
+  }
+
   synchronized boolean isLost() {
     return isLost;
   }

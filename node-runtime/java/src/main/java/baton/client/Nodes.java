@@ -214,7 +214,7 @@ final class Nodes {
     /** API34: null unless the write is late. A second node may refuse what the first would take, so only its success counts. */
     private CompletableFuture<Node.Answer> copyIfLate(String path, byte[] body, CompletableFuture<Node.Answer> first) {
       Node second = all.stream().filter(other -> other != node && !other.isAvoided()).findFirst().orElse(null);
-      if (second == null || !copies.take(Node.now() - beganAt)) return null;
+      if (second == null || !copies.take(Node.now() - beganAt, node.quietMs())) return null;
       wasRepeated = true;
       var copy = second.send(path, body, attemptMs);
       copy.thenAccept(answer -> {

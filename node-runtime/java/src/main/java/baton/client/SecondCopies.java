@@ -12,9 +12,9 @@ final class SecondCopies {
   private double usualMs = Double.POSITIVE_INFINITY;
   private double allowed = ALLOWED_MAX;
 
-  /** Whether a write that has waited so long gets a copy. */
-  synchronized boolean take(long waitedMs) {
-    if (allowed < 1 || waitedMs < Math.max(LATE_FACTOR * usualMs, usualMs + LATE_MORE_MS_MIN)) return false;
+  /** Whether a write that has waited so long gets a copy. A node that answers other calls is only busy. */
+  synchronized boolean take(long waitedMs, long quietMs) {
+    if (allowed < 1 || quietMs < usualMs || waitedMs < Math.max(LATE_FACTOR * usualMs, usualMs + LATE_MORE_MS_MIN)) return false;
     allowed -= 1;
     return true;
   }
