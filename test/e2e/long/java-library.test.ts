@@ -401,6 +401,24 @@ describe('writes', () => {
     expect([posts, others]).toEqual([2, 2])
   })
 
+  test('[API34] a late write also goes to the next node, whose refusal does not count', async () => {
+    let [lateMs, refuses, copies] = [0, true, 0]
+    const first = await serving((request, response) => {
+      setTimeout(() => void pass(request, response), request.method === 'POST' ? lateMs : 0).unref()
+    })
+    const second = await onSubmit((request, response) => {
+      copies++
+      if (refuses) refuse(response, 400, 'TRANSACTION_MALFORMED')
+      else void pass(request, response)
+    })
+    const client = await clientOf([first, second], { attemptMs: 600_000, retryForMs: 600_000 })
+    await client.call('execute', pay('usual'))
+    lateMs = 8_000
+    expect([await client.call('execute', pay('late')), copies]).toMatchObject([{ ok: true }, 1])
+    ;[lateMs, refuses] = [600_000, false]
+    expect([await client.call('execute', pay('copied')), copies]).toMatchObject([{ ok: true }, 2])
+  })
+
   test('[API9] a write returns from a silent node to one that is cut off', async () => {
     let posts = 0
     const cutOff = await serving((request, response) => {
