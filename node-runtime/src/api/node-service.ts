@@ -52,7 +52,7 @@ export interface MasterAddress {
   readonly apiAddress: string | null
 }
 
-/** A transaction in a decided, held block. `id` is the one of the receipt. */
+/** A transaction in a final block (GU2). `id` is the one of the receipt. */
 export interface Submitted {
   readonly id: Hash
   readonly height: Height

@@ -148,4 +148,6 @@ export interface PeerLinks {
   terminate(node: NodeId): void
   /** Opens a plain TCP connection to the peer's address, and asks the relay of its last link (RL6). Unknown peers give `timeout`. */
   probe(node: NodeId, timeoutMs?: number): Promise<ProbeResult>
+  /** EL14: whether the host of a linked peer answers a connect. */
+  knock(node: NodeId, timeoutMs: number): Promise<'answered' | 'silent' | 'unknown'>
 }

@@ -77,6 +77,18 @@ test.each(['submit', 'submitBatch'])(
   },
 )
 
+test('[API34, API32] a refusal is not certain when a copy of its batch may have been executed', async () => {
+  const { nodes, client } = await start()
+  await client.submitBatch([transaction()])
+  const refusals = (...refuses: boolean[]) =>
+    refuses.map((is) => (is ? new BatonError('TRANSACTION_REJECTED', 'no') : null))
+  slowDown(nodes[0], 1_000)
+  nodes[0].service.failures.push(...refusals(true, true))
+  nodes[1].service.failures.push(...refusals(false, true))
+  const [first] = await client.submitBatch([transaction(), transaction()], { retryForMs: 1_100 })
+  expect(first).not.toMatchObject({ error: { code: 'TRANSACTION_REJECTED' } })
+})
+
 test('[API34] the refusal of a copy does not end a write, and few writes of an overloaded node get a copy', async () => {
   const { nodes, submit, counts } = await start()
   await submit(1)

@@ -132,6 +132,25 @@ test('[GU2] a standby that takes over answers for transactions that its master h
   expect(submissions.open).toBe(0)
 })
 
+test("[API16] a standby that has the decision passes on its master's receipt when it has executed the block", async () => {
+  const decided = new Map([[1 as Height, undefined as never]])
+  const { submissions, sent, execute } = submissionsOf({
+    state: { ...standby.state, log: { ...standby.state.log, decided } },
+  })
+  const { id, bytes } = await put('read next')
+  const answer = submissions.submit(bytes)
+  const receipt = encodeReceipt({ id, height: 1 as Height, index: 0, ok: true })
+  submissions.onPeer(master.node, {
+    t: 'submitResult',
+    request: asked(sent[0]).request,
+    outcome: { ok: true, receipt },
+  })
+  await settled()
+  expect(submissions.open).toBe(1)
+  execute(id)
+  expect(await answer).toMatchObject({ id, height: 1 })
+})
+
 test('[API3] a copy with an invalid signature does not cause a refusal of the same transaction with a valid one', async () => {
   const { submissions, sent } = submissionsOf(standby)
   const { id, bytes } = await put('copied')

@@ -1,4 +1,6 @@
 /** What a write waits for, in simulated time: four members of two nodes at two sites, 15 ms apart. */
+import type { Height, Ms } from '@baton/shared/base/ids'
+import { mayGiveReceipts } from '@baton/shared/core/node/heights/final'
 import { expect, test } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { describeWorld } from '../../support/world/checks.ts'
@@ -76,6 +78,26 @@ test('[FL9] a write goes around a master with wrong results', () => {
   waitAt(world, 'c1-n2')
   world.run(100)
   expect(waitAt(world, 'c1-n2')).toBeLessThan(400)
+})
+
+test('[GU2] a follower gives its own receipts of the last block only around its master, and never known to differ', () => {
+  const world = twoSites(0)
+  const standby = world.host('c1-n2')
+  const mayGive = (below = 0) => mayGiveReceipts(standby.state, (standby.state.chain.tip.height - below) as Height)
+  expect([mayGive(), mayGive(1)]).toEqual([false, true])
+  world.freeze('c1-n1')
+  world.run(200)
+  expect(mayGive()).toBe(true)
+  world.thaw('c1-n1')
+  world.miscount('c1-n2', miscounting(world.application))
+  world.submit('c1-n1', 'wrong')
+  expect(world.run(1_000, () => eventsOf(standby, 'differs-from-master').length > 0)).toBe(true)
+  expect([standby.state.peers.detour !== null, mayGive()]).toEqual([true, false])
+})
+
+test('[FL9] slow heartbeats make no node late', () => {
+  const world = twoSites(0, { policy: { heartbeatMs: 150 as Ms } })
+  expect(world.run(3_000, () => world.host('c1-n2').state.peers.detour !== null)).toBe(false)
 })
 
 test('[FL9] a follower without clients asks no other master for blocks', () => {

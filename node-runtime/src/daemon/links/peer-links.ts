@@ -5,6 +5,7 @@ import type { NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { beyondOwnQueues } from '@baton/shared/base/peer-queues'
 import type { LinkObjection } from '@baton/shared/core/membership/links'
+import type { KnockResult } from '@baton/shared/core/node/io'
 import type { LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
@@ -257,6 +258,10 @@ class TlsPeerLinks implements TlsLinks {
 
   terminate(node: NodeId): void {
     this.#links.get(node)?.close('terminated')
+  }
+
+  async knock(node: NodeId, timeoutMs: number): Promise<KnockResult> {
+    return this.#links.get(node)?.peer.relay === undefined ? this.#dialing.knock(node, timeoutMs) : 'unknown'
   }
 
   probe(node: NodeId, timeoutMs: number = PROBE_MS): Promise<ProbeResult> {

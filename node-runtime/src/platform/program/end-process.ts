@@ -1,7 +1,6 @@
 /** HO3: the end of a process, which waits for nothing without a limit. */
 
 import { existsSync } from 'node:fs'
-import { flushCompileCache } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Log } from '@baton/shared/base/log'
@@ -39,7 +38,6 @@ export async function exitSoon(): Promise<never> {
 export function exitNow(status = Number(process.exitCode ?? 0)): never {
   if (existsSync(SHELL)) {
     process.emit('exit', status)
-    flushCompileCache()
     process.execve?.(SHELL, ['sh', '-c', `exit ${status}`], {})
   }
   return process.exit(status)

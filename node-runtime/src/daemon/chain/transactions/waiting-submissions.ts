@@ -4,7 +4,7 @@ import { sameBytes } from '@baton/shared/base/codec/same-bytes'
 import type { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height, NodeId, PublicKey } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import type { Receipt, SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Submitted } from '../../../api/node-service.ts'
 
 export type Outcome =
@@ -30,7 +30,9 @@ export interface Waiting {
   isTakenIn: boolean
   /** It may be in the mempools of other masters, so a refusal now does not say that it is never executed. */
   mayBeSpread: boolean
-  /** How often an observer has repeated its gossip. */
+  /** The answer of the master, while this node has not executed its block. */
+  ofMaster: Receipt | null
+  /** How often an observer has repeated its gossip, or a sweep has found `ofMaster`. */
   repeats: number
   /** FL9: for which height it last went around the master. */
   detouredAt: number
@@ -76,6 +78,7 @@ export class WaitingSubmissions {
       executedAt: null,
       isTakenIn: false,
       mayBeSpread: false,
+      ofMaster: null,
       repeats: 0,
       detouredAt: 0,
     }
@@ -126,7 +129,7 @@ export class WaitingSubmissions {
     const taken: Uint8Array[] = []
     let room: number = LIMITS.offeredBytes
     for (const waiting of this.#all.values()) {
-      if (waiting.detouredAt === height || waiting.executedAt !== null) continue
+      if (waiting.detouredAt === height || waiting.executedAt !== null || waiting.ofMaster !== null) continue
       const { bytes } = waiting.clients[0]!.signed
       waiting.detouredAt = height
       waiting.mayBeSpread = true

@@ -1,6 +1,8 @@
 /** Everything that a node begins towards its peers: links, questions and probes, each on the ways that the `Route` to that peer allows. */
+
 import { randomBytes } from 'node:crypto'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { KnockResult } from '@baton/shared/core/node/io'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { LinkCloseReason, PeerAddress, ProbeResult, RefusedLink } from '@baton/shared/wire/peer-links'
 import type { TlsIdentity } from '../../../platform/sockets/tls-options.ts'
@@ -8,7 +10,7 @@ import { HAND_OVER_MS } from './constants.ts'
 import { Dialer } from './dialer.ts'
 import type { Link, OpenedSocket } from './link.ts'
 import { type DialOptions, type DialResult, dial, handOver, type LinkRequest } from './outbound.ts'
-import { probeAddress } from './probe.ts'
+import { knockAt, probeAddress } from './probe.ts'
 import { Route } from './route.ts'
 import { type Detours, type ProxyOf, type Way, wayTo } from './way.ts'
 
@@ -127,6 +129,14 @@ export class Dialing {
     if (ended === undefined) return direct
     const told = ended.then((hasEnded) => (hasEnded ? 'refused' : direct))
     return Promise.race([told, direct.then((result) => (result === 'timeout' ? told : result))])
+  }
+
+  /** EL14: only where this node would connect directly. */
+  async knock(node: NodeId, timeoutMs: number): Promise<KnockResult> {
+    const peer = this.#peers.get(node)
+    if (peer === undefined) return 'unknown'
+    const isIndirect = this.#isOutside(peer.cluster) && (peer.dialOnly || this.#options.outside?.proxyOf(peer.address))
+    return isIndirect ? 'unknown' : knockAt(peer.address, timeoutMs)
   }
 
   #isOutside(cluster: ClusterId): boolean {

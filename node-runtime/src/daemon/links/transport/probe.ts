@@ -1,5 +1,7 @@
 /** Checks whether a process listens at an address, with a bare TCP connection that is closed at once (EL1). */
+
 import { connect } from 'node:net'
+import type { KnockResult } from '@baton/shared/core/node/io'
 import type { ProbeResult } from '@baton/shared/wire/peer-links'
 import { lookup } from '../../../platform/program/name-lookups.ts'
 import { parseAddress } from '../../../platform/sockets/address.ts'
@@ -26,6 +28,25 @@ export async function probeAddress(address: string, timeoutMs: number): Promise<
     await new Promise((resolve) => setTimeout(resolve, 1))
   }
   return seen === 'reset' ? 'open' : 'timeout'
+}
+
+/** EL14: whether the host answers at all. The time begins after the lookup of its name. Never rejects. */
+export function knockAt(address: string, timeoutMs: number): Promise<KnockResult> {
+  const target = parseAddress(address)
+  if (target === null) return Promise.resolve('unknown')
+  const { promise, resolve } = Promise.withResolvers<KnockResult>()
+  const socket = connect({ host: target.host, port: target.port, lookup })
+  let timer: NodeJS.Timeout | undefined
+  // After a stall of this process, an answer that has arrived meanwhile is read first.
+  socket.once('connectionAttempt', () => {
+    timer = setTimeout(() => setImmediate(resolve, 'silent'), timeoutMs)
+  })
+  socket.once('connect', () => resolve('answered'))
+  socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED' ? 'answered' : 'unknown'))
+  return promise.finally(() => {
+    clearTimeout(timer)
+    socket.destroy()
+  })
 }
 
 function connectOnce(target: { readonly host: string; readonly port: number }, timeoutMs: number): Promise<Attempt> {

@@ -1,5 +1,5 @@
 /**
- * EL12: tells a site that is gone from one that is busy. The kernel of a busy or paused host still answers a connect. So a site is *dark* when the nodes
+ * EL14: tells a site that is gone from one that is busy. The kernel of a busy or paused host still answers a connect. So a site is *dark* when the nodes
  * of this cluster there are late, and no node there sends anything or answers a connect. A firewall may drop connects, so only nodes count that have
  * answered one before, and they must be of two members at least.
  */
@@ -44,12 +44,12 @@ export function hearKnocks(step: CurrentStep, { results }: Extract<NodeInput, { 
   const { siteSilence, knocks, links } = state.peers
   const answers = new Map(knocks.answers)
   for (const [node, result] of results)
-    if (links.has(node)) answers.set(node, answers.get(node) || result !== 'timeout')
+    if (links.has(node)) answers.set(node, answers.get(node) || result === 'answered')
   setPeers(step, {
     knocks: { ...knocks, answers, nextAt: (context.now + patienceMs(state.config.election) / 2) as Instant },
   })
   if (siteSilence === null) return
-  const isDark = results.every(([, result]) => result === 'timeout')
+  const isDark = results.every(([node, result]) => result === 'silent' || (result === 'unknown' && !answers.get(node)))
   setPeers(step, { siteSilence: isDark ? { ...siteSilence, level: 'dark' } : null })
   if (isDark) step.events.push({ kind: 'site-dark', nodes: siteSilence.nodes })
 }

@@ -5,7 +5,7 @@ import type { Claim } from '../../../../formats/statements/types.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
-import { logRefusal, refusal, saysItMustResync } from './electable.ts'
+import { logIsShort, logRefusal, refusal, saysItMustResync } from './electable.ts'
 import { heirs } from './heirs.ts'
 import { permissionsInForce } from './permissions.ts'
 
@@ -15,8 +15,9 @@ export const RECOVERS_AFTER_RESTART = 'it has restarted, and may lack entries of
 /** Whether the claim asks for a recovery, or needs one because its process has come back with less log than it had acknowledged (EL6). */
 export function needsRecovery(registry: FoundedRegistry, hearing: Hearing, claim: Claim): boolean {
   if (saysItMustResync(hearing, claim.node)) return false
-  // A restarted master is current once it has read the logs of its sync set, but those disks may be as old as its own.
-  const mayBeOld = claim.restarted === true || claim.evidence.kind === 'own'
+  // A restarted master is current once it has read the logs of its sync set, but those disks may be as old as its own. Its report shows that, where
+  // its claim may only have been overtaken.
+  const mayBeOld = claim.restarted === true || (claim.evidence.kind === 'own' && logIsShort(hearing, claim.node))
   return claim.recover === true || (mayBeOld && logRefusal(registry, hearing, claim) !== null)
 }
 
