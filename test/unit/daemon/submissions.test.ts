@@ -132,11 +132,9 @@ test('[GU2] a standby that takes over answers for transactions that its master h
   expect(submissions.open).toBe(0)
 })
 
-test("[API16] a standby that has the decision passes on its master's receipt when it has executed the block", async () => {
-  const decided = new Map([[1 as Height, undefined as never]])
-  const { submissions, sent, execute } = submissionsOf({
-    state: { ...standby.state, log: { ...standby.state.log, decided } },
-  })
+test("[API16] a standby passes on its master's receipt when it has executed the block", async () => {
+  const { submissions, sent, execute } = submissionsOf(standby)
+  execute()
   const { id, bytes } = await put('read next')
   const answer = submissions.submit(bytes)
   const receipt = encodeReceipt({ id, height: 1 as Height, index: 0, ok: true })
