@@ -137,7 +137,7 @@ test("[API16] a standby passes on its master's receipt when it has executed the 
   execute()
   const { id, bytes } = await put('read next')
   const answer = submissions.submit(bytes)
-  const receipt = encodeReceipt({ id, height: 1 as Height, index: 0, ok: true })
+  const receipt = encodeReceipt({ id, height: 2 as Height, index: 0, ok: true })
   submissions.onPeer(master.node, {
     t: 'submitResult',
     request: asked(sent[0]).request,
@@ -146,7 +146,7 @@ test("[API16] a standby passes on its master's receipt when it has executed the 
   await settled()
   expect(submissions.open).toBe(1)
   execute(id)
-  expect(await answer).toMatchObject({ id, height: 1 })
+  expect(await answer).toMatchObject({ id, height: 2 })
 })
 
 test('[API3] a copy with an invalid signature does not cause a refusal of the same transaction with a valid one', async () => {
