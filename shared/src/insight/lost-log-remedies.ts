@@ -88,6 +88,6 @@ export function differs(node: NodeFacts): boolean {
 }
 
 /** Of the running nodes that have the network's chain. */
-export function lastBlockIn(clusters: readonly ClusterFacts[]): number {
+function lastBlockIn(clusters: readonly ClusterFacts[]): number {
   return Math.max(0, ...nodesOf(clusters).map((node) => (node.up && !differs(node) ? (node.height ?? 0) : 0)))
 }

@@ -74,7 +74,7 @@ export async function connectAndPerform(options: OperationOptions, operation: Op
   await connected(operation, options, async ({ client }) => void (await perform(client, operation, options)))
 }
 
-export function report({ state, events }: OperationAnswer, dryRun: boolean, { json }: OperationOptions): void {
+function report({ state, events }: OperationAnswer, dryRun: boolean, { json }: OperationOptions): void {
   if (json === true) {
     printJson({ dryRun, events, state })
     return
