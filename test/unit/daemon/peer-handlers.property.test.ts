@@ -391,6 +391,8 @@ test('[API3, GU2] submitResult: only the master that was asked can answer a clie
       const sound = { t: 'submitResult', request: asked(), outcome: { ok: true, receipt } } as const
       await received(['submitResult'], onSubmit, master.node, encodePeer(sound))
     }
+    // API16: the answer may wait until this node has executed the height that it names.
+    submissions.executed(0 as Height, [{ id, height: 0 as Height, index: 0, ok: true }])
     const result = await settled
     if (!(result instanceof BatonError)) expect(result).toMatchObject({ id })
     else {
