@@ -1,4 +1,4 @@
-/** Defects of the ways that shorten the wait of a write: GU2, FL9, FL10 and EL14. */
+/** Defects of the ways that shorten the wait of a write: GU2 and FL10. */
 import { type Mutant, mutant } from './mutant.ts'
 
 const FINAL = 'node/heights/final.ts'
@@ -20,25 +20,11 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     'true ||',
   ),
   mutant(
-    'passed-on-without-entry',
-    'a standby passes on a vote whose entry it does not have',
-    PASS_ON,
-    'if (!isHere(guard, step.context.log, entry)) return',
-    '',
-  ),
-  mutant(
     'passed-on-by-one-of-two',
     'a standby passes on a vote that another required node may lack',
     PASS_ON,
     'others.length > 0 || ',
     '',
-  ),
-  mutant(
-    'watcher-told-of-a-lock',
-    'a master sends its watchers a block with less than a quorum of precommits',
-    'node/peers/watchers.ts',
-    'encodeCertificate(certificate)',
-    'encodeCertificate({ ...certificate, votes: certificate.votes.slice(2) })',
   ),
   mutant(
     'turn-given-up-twice',
@@ -47,14 +33,4 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     'turn === setting.self || proposals.has(round)) return state',
     'turn === setting.self) return state\n  if (proposals.has(round)) return settle(precommit(state, null, step), step)',
   ),
-  {
-    ...mutant(
-      'site-dark-for-ever',
-      'a site stays dark although its nodes are heard again',
-      'node/peers/dark-site.ts',
-      '(node) => node === from',
-      '() => false',
-    ),
-    stalls: true,
-  },
 ]

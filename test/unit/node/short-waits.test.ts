@@ -1,9 +1,13 @@
 /** What a write waits for, in simulated time: four members of two nodes at two sites, 15 ms apart. */
+
 import type { Height, Ms } from '@baton/shared/base/ids'
 import { mayGiveReceipts } from '@baton/shared/core/node/heights/final'
+import { nodeStep } from '@baton/shared/core/node/machine'
 import { expect, test } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
+import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { describeWorld } from '../../support/world/checks.ts'
+import { contextOf } from '../../support/world/context.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { eventsOf } from '../../support/world/recovering.ts'
 import { clustersOf, epochOf, settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
@@ -93,6 +97,35 @@ test('[GU2] a follower gives its own receipts of the last block only around its 
   world.submit('c1-n1', 'wrong')
   expect(world.run(1_000, () => eventsOf(standby, 'differs-from-master').length > 0)).toBe(true)
   expect([standby.state.peers.detour !== null, mayGive()]).toEqual([true, false])
+})
+
+test('[GU2] a standby passes on only a vote whose entry it has, from its master and under its token', () => {
+  const world = twoSites(0)
+  const standby = world.host('c1-n2')
+  const { token, last, base } = standby.state.guard
+  const act = PEER_SAMPLES.passOn.act
+  const passes = (from: string, change: object) => {
+    const message = { t: 'passOn', token, entry: last, act, ...change } as const
+    const input = { kind: 'peer', from: world.host(from).node, message } as const
+    return nodeStep(standby.state, input, contextOf(world, standby)).send.some(({ kind }) => kind === 'passedOn')
+  }
+  expect([
+    passes('c1-n1', {}),
+    passes('c1-n1', { entry: { ...last, index: last.index + 1 } }),
+    passes('c1-n1', { entry: { ...last, hash: base.hash } }),
+    passes('c1-n1', { token: { ...token, epoch: token.epoch - 1 } }),
+    passes('c2-n1', {}),
+  ]).toEqual([true, false, false, false, false])
+})
+
+test('[EL14] a dark site that is heard again is no longer dark', () => {
+  const world = twoSites(0)
+  const silence = () => world.host('c3-n1').state.peers.siteSilence
+  cutOff(world, 'x')
+  expect(world.run(400, () => silence()?.level === 'dark')).toBe(true)
+  world.mend('c3-n1', 'c4-n2')
+  world.mend('c3-n1', 'c3-n2')
+  expect(world.run(60, () => silence() === null)).toBe(true)
 })
 
 test('[FL9] slow heartbeats make no node late', () => {
