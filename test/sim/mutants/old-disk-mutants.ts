@@ -1,5 +1,7 @@
 /** Defects of a restarted process, whose disk may be an older copy (RG2), and of the recovery that it asks for (RC3). */
+
 import type { FaultKind } from '../faults/kinds.ts'
+import { drawRestoringSpec } from '../restoring/spec.ts'
 import { LENGTH_UNKNOWN, type Mutant, mutant, type Wanted } from './mutant.ts'
 
 /** In a network of one cluster, no other cluster can tell a master what it has signed. */
@@ -216,16 +218,16 @@ const END: readonly Mutant[] = [
     'first-log-binds',
     'a recovering master keeps the acts of the first log, although another one has more',
     'node/log/receive-log-transfer.ts',
-    'if (covers(step.state, offered, binding)) takeOver(step, from, offered)',
-    'if (logsRead(step.state, clean).length > 0) takeOver(step, from, [...withoutActs(offered), ...binding])\n  else if (true) takeOver(step, from, offered)',
+    'if (isAhead && contradiction(step, binding) === null)',
+    'if (!isFirst)',
     under('putBackUnseen', 2),
   ),
   mutant(
     'last-log-binds',
     'a recovering master takes the acts of the last log, although an earlier one has more',
     'node/log/receive-log-transfer.ts',
-    'if (covers(step.state, offered, binding))',
-    'if (true)',
+    'if (isAhead && contradiction(step, binding) === null)',
+    'if (isFirst && isAhead && contradiction(step, binding) === null) takeOver(step, from, [...withoutActs(offered), ...binding])\n  else if (true) takeOver(step, from, offered)\n  else if (false)',
     under('goodLogFirst', 3, { network: [3, 3], safetyMs: 24_000, loadEveryMs: 60 }),
   ),
   mutant(
@@ -236,14 +238,25 @@ const END: readonly Mutant[] = [
     'false',
     under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
   ),
-  mutant(
-    'own-acts-replaced',
-    'the log of an old disk replaces later acts that the recovering master has',
-    'node/log/receive-log-transfer.ts',
-    '? own : []',
-    '? [] : []',
-    under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
-  ),
+  {
+    name: 'own-acts-replaced',
+    what: 'the log of an old disk replaces later acts that the recovering master has, and no other log brings them back',
+    patches: [
+      { find: 'if (isAhead && contradiction(step, binding) === null)', replace: 'if (!isFirst && isAhead)' },
+      { find: 'else salvage(step, from, incoming.contents)', replace: 'else releaseSender(step, from)' },
+    ].map((patch) => ({ file: 'shared/src/core/node/log/receive-log-transfer.ts', ...patch })),
+    wants: under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
+  },
+  {
+    ...mutant(
+      'stale-log-cut-unread',
+      'a log that does not count is cut with the last copy of a released vote',
+      'node/log/receive-log-transfer.ts',
+      'else salvage(step, from, incoming.contents)',
+      'else releaseSender(step, from)',
+    ),
+    restoring: drawRestoringSpec(3986),
+  },
   mutant(
     'crossed-log-counts',
     'a log that was cut for a recovering master still ends a recovery',

@@ -9,7 +9,6 @@ import type { LogTransfer } from '../../../formats/peer-messages.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
 import { decodeBlock } from '../../chain/codec/block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
-import { positionAt } from '../../mastership/guard/log.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
@@ -29,12 +28,11 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
     reject(step, { code: 'NOT_MASTER', why: `${from} sent its log to a node that does not hold its token` })
     return
   }
-  const clean = lastClean(step.state)
-  // The log is no longer needed, or is not one that counts. Its sender may cut it.
-  if (recovery === null || (clean !== null && !(marked(clean).includes(from) && isWhole(message, clean)))) {
+  if (recovery === null) {
     releaseSender(step, from)
     return
   }
+  const clean = lastClean(step.state)
   // The registry has not yet said whose logs count. The sender repeats its offer until then.
   if (clean === null) return
   const read = logsRead(step.state, clean).find((mark) => mark.from === from)
@@ -73,13 +71,17 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
     return
   }
   expectTransfer(step, from, message.last ? null : incoming)
+  if (!message.last) {
+    sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
+    return
+  }
   // The arbiter has not found this log short, because its node had not reported. So it must not count as read.
   const isOld =
     clean.syncSet.includes(from) &&
     clean.lengths?.some(({ node, length }) => node === from && incoming.end.index < length)
-  if (message.last && isOld) releaseSender(step, from)
-  else if (message.last) readLog(step, from, incoming.contents, clean)
-  else sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
+  const counts = marked(clean).includes(from) && isWhole(message, clean) && !isOld
+  if (counts) readLog(step, from, incoming.contents, clean)
+  else salvage(step, from, incoming.contents)
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
@@ -125,21 +127,35 @@ function isOfUse(step: CurrentStep, content: EntryContent): boolean {
  * lacks, nothing tells which was released, and the new log counts as missing.
  */
 function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): void {
-  const binding =
-    logsRead(step.state, clean).length === 0 ? ownBeyond(step, offered, clean) : bindingContents(step.state)
-  if (covers(step.state, offered, binding)) takeOver(step, from, offered)
-  else if (covers(step.state, binding, offered)) takeOver(step, from, [...withoutActs(offered), ...binding])
+  const binding = bindingContents(step.state)
+  const isFirst = logsRead(step.state, clean).length === 0
+  const isAhead = covers(step.state, binding, offered) && !covers(step.state, offered, binding)
+  if (isAhead && contradiction(step, binding) === null) takeOver(step, from, [...withoutActs(offered), ...binding])
+  else if (isFirst || covers(step.state, offered, binding)) takeOver(step, from, offered)
   else releaseSender(step, from)
 }
 
-/** This master's own acts of the last clean epoch, if they continue the first log. That log may be from an old disk, and end the recovery by a fallback. */
-function ownBeyond(step: CurrentStep, offered: readonly EntryContent[], clean: LastClean): readonly EntryContent[] {
-  const { state, context } = step
-  const last = bindingActs(state).at(-1)
-  const position = last && positionAt(state.guard, context.log, last.index)
-  if (!position || !sameToken(position.token, clean.token)) return []
-  const own = bindingContents(state)
-  return covers(state, own, offered) && contradiction(step, own) === null ? own : []
+/**
+ * A log that cannot end the recovery is still cut, and may be the last copy of a released act: every log that counts may be lost or stale. So if
+ * it continues the binding acts, they grow by its further acts. No end mark is written, so the log stays missing. Keeping an act that was never
+ * released is safe, because the result is still the whole sequence of acts of one earlier master.
+ */
+function salvage(step: CurrentStep, from: NodeId, offered: readonly EntryContent[]): void {
+  const binding = bindingContents(step.state)
+  const isAhead = covers(step.state, offered, binding) && !covers(step.state, binding, offered)
+  if (isAhead && contradiction(step, offered) === null) {
+    const known = new Set(binding.map(placeOf))
+    for (const content of offered) {
+      const place = placeOf(content)
+      if (isOfUse(step, content) && (place === null || !known.has(place))) takeEntry(step, content)
+    }
+  }
+  releaseSender(step, from)
+}
+
+function placeOf(content: EntryContent): string | null {
+  if (content.kind === 'polka') return `${content.height}/${content.round} polka`
+  return content.kind === 'vote' || content.kind === 'proposal' ? described(content).place : null
 }
 
 function bindingContents(state: NodeState): readonly EntryContent[] {
