@@ -23,6 +23,9 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'baton token create --cluster c1 --site x --expires 1h --authority-url https://baton.example.org --owner-key c1.key.pem',
   ],
   join: ['baton join --token-file c1.token --data /var/lib/baton/c1-n4 --node c1-n4 --host c1-n4.x.example.org'],
+  'engine init': [
+    'baton engine init --name m1 --hosts a.example.org,b.example.org,c.example.org -- /opt/store/bin/store --id 1',
+  ],
   switchover: ['baton switchover c1 --to c1-n2', 'baton switchover c1 --at 2026-11-30T02:00:00Z'],
   'kubernetes write': [
     'baton kubernetes write trade/nodes/c1-* --namespace baton --zones x=eu-1a,y=eu-1b --out manifests',

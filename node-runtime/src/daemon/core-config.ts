@@ -23,6 +23,7 @@ export function coreConfig(config: NodeConfig, trust: Trust = config.genesis): C
 
 function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
   const { genesis, timing } = config
+  const guards = config.engine === null ? 'nothing' : engineKind(config.engine).guards
   return {
     election: {
       network: genesis.network,
@@ -46,7 +47,8 @@ function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
     home: config.home,
     // SG7.
     engine: config.engine !== null || storedEngineNodes(config.dataFolder).length > 0,
-    signs: config.engine !== null && engineKind(config.engine).signs,
+    signs: guards !== 'nothing',
+    keepsRecords: guards === 'records',
     ...(config.retention?.keepBytes && { logHeightsKept: logHeightsWithin(config.retention.keepBytes) }),
   }
 }

@@ -57,7 +57,7 @@ export interface EngineReport {
    * The `engine.kind` of the node. `missing`: the node has no engine, and its cluster has one (SG7). The list is open: a node can
    * report a kind that is not named here.
    */
-  readonly kind?: 'cometbft' | 'exec' | 'missing' | undefined
+  readonly kind?: 'cometbft' | 'exec' | 'guarded' | 'missing' | undefined
   /** Why the engine does not take part, or could not; null when it can. */
   readonly problem: string | null
   /** What kind of problem that is, if its remedy differs from the usual one. The list is open. */

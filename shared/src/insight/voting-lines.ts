@@ -41,7 +41,9 @@ export function votingPhrase(voting: Voting): string {
     case 'votes':
       return 'votes in its chain'
     case 'takes-part':
-      return 'takes part in its chain, as the probe of its master says'
+      return voting.isGuarded
+        ? 'takes part in its chain, and its program keeps its log in this cluster'
+        : 'takes part in its chain, as the probe of its master says. Baton does not guard its votes: only its fence prevents a second one'
     case 'jailed':
       return 'is jailed by its chain. Fix the cause, then send the unjail transaction'
     case 'out-of-set':

@@ -11,7 +11,7 @@ const MISSED_IN_ROW = 3
 const MISSED_MANY = 5
 
 /**
- * `takes-part`: by the probe of an `exec` engine, whose blocks Baton does not see. `held-back`: the engine of the master cannot take part. `misses`: the
+ * `takes-part`: by the probe of an `exec` or `guarded` engine, whose blocks Baton does not see. `held-back`: the engine of the master cannot take part. `misses`: the
  * last blocks lack the vote.
  */
 export const VOTING_STATES = [
@@ -31,6 +31,8 @@ export interface Voting {
   readonly why: string | null
   /** The cluster has never signed. */
   readonly isNew?: true
+  /** The program of the master has read its log from the cluster (WL6). */
+  readonly isGuarded?: true
   /** Null when no node can tell now. */
   readonly chain: (Standing & Pick<ChainReport, 'blocks' | 'missed'>) | null
 }
@@ -49,7 +51,8 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null):
   const why =
     own === undefined || own.problem === null ? null : `the engine of ${master} cannot take part: ${own.problem}`
   const isNew = own?.cause === 'not-adopted' || asksForAdoption(own?.problem ?? '')
-  return { state: stateOf(chain, own), why, chain, ...(isNew && { isNew }) }
+  const isGuarded = own?.kind === 'guarded' && own.problem === null
+  return { state: stateOf(chain, own), why, chain, ...(isNew && { isNew }), ...(isGuarded && { isGuarded }) }
 }
 
 /** Null when no node of the cluster reports an engine. */
@@ -78,7 +81,7 @@ function stateOf(chain: Voting['chain'], master: NodeEngine | undefined): Voting
   if (chain?.membership === 'jailed') return 'jailed'
   if (chain?.membership === 'out') return 'out-of-set'
   if (master !== undefined && master.problem !== null) return 'held-back'
-  if (chain === null) return master?.kind === 'exec' ? 'takes-part' : 'unknown'
+  if (chain === null) return master?.kind === 'exec' || master?.kind === 'guarded' ? 'takes-part' : 'unknown'
   if (chain.stalled) return 'stalled'
   if (chain.missedInRow >= MISSED_IN_ROW) return 'misses'
   return chain.missed < chain.blocks ? 'votes' : 'unknown'

@@ -37,6 +37,15 @@ const CONTENTS: { readonly [K in EntryContent['kind']]: Extract<EntryContent, { 
       lost: false,
     },
   },
+  records: {
+    kind: 'records',
+    series: 40 as LogIndex,
+    written: { ...token, index: 42 as LogIndex },
+    total: 12,
+    previous: 41 as LogIndex,
+    keeps: 40 as LogIndex,
+    bytes: Uint8Array.of(0, 0, 0, 2, 6, 7),
+  },
 }
 const entryOf = (content: EntryContent): Omit<LogEntry, 'hash'> => ({
   index: 42 as LogIndex,

@@ -13,8 +13,8 @@ import {
 import { Channel } from '../../../node-runtime/src/daemon/engines/cometbft/link/channel.ts'
 import { screen } from '../../../node-runtime/src/daemon/engines/cometbft/link/screen.ts'
 import { secretConnection } from '../../../node-runtime/src/daemon/engines/cometbft/link/secret-connection.ts'
-import { preparedSocketPath } from '../../../node-runtime/src/daemon/engines/cometbft/link/socket-path.ts'
 import { cometbftSigner } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
+import { preparedSocketPath } from '../../../node-runtime/src/daemon/engines/socket-path.ts'
 import { folder, GOOD, problemsIn } from '../config/fixture.ts'
 
 const path = folder()
@@ -81,10 +81,10 @@ test('[SG1] the cluster is not asked for another chain, a height far above the c
 
 test('a socket that does not fit into the data folder is in a folder that only this user can reach', () => {
   const long = `/${'d'.repeat(120)}`
-  const socket = preparedSocketPath(long, path)
-  expect(preparedSocketPath(long, path)).toBe(socket)
+  const socket = preparedSocketPath(long, 'signer.sock', path)
+  expect(preparedSocketPath(long, 'signer.sock', path)).toBe(socket)
   chmodSync(dirname(socket), 0o777)
-  expect(() => preparedSocketPath(long, path)).toThrow('other users can reach')
+  expect(() => preparedSocketPath(long, 'signer.sock', path)).toThrow('other users can reach')
 })
 
 const REST = 'rpc = "http://127.0.0.1:1"\nchain = "ours"'

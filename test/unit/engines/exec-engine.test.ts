@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { Instant, Ms } from '@baton/shared/base/ids'
 import type { Log } from '@baton/shared/base/log'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { Commands } from '../../../node-runtime/src/daemon/engines/exec/command.ts'
 import { ExecEngine } from '../../../node-runtime/src/daemon/engines/exec/engine.ts'
 import type { ExecConfig } from '../../../node-runtime/src/daemon/engines/exec/kind.ts'
 import { commandLine } from '../../../node-runtime/src/platform/program/process-of.ts'
@@ -34,9 +35,7 @@ beforeEach(() => {
     commandMs: 2_000 as Ms,
   }
   engine = new ExecEngine({
-    config,
-    node: 'c1-n1',
-    dataFolder: folder,
+    commands: new Commands(config, 'c1-n1', folder),
     environment: () => ({ BATON_NODE: 'c1-n1' }),
     changed: () => undefined,
     now: () => now as Instant,

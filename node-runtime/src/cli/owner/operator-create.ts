@@ -25,7 +25,7 @@ import { ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { loadGenesis } from '../genesis-option.ts'
 import { genesisOption } from '../next-step.ts'
-import { nodeAddressesOn } from '../run/cometbft-hosts.ts'
+import { nodeAddressesOn } from '../run/cluster-hosts.ts'
 import type { Options } from './commands.ts'
 
 type CreateOptions = Options['operator']['create']

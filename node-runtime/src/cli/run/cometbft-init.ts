@@ -15,37 +15,24 @@ import { ENGINE_FILES } from '../../daemon/engines/cometbft/kind.ts'
 import { CONFIG_PATH, type NewHome, type NewNode, newHomes } from '../../daemon/engines/cometbft/new-home.ts'
 import { ADOPTED_SUFFIX } from '../../daemon/engines/cometbft/own-signer.ts'
 import { statusOf } from '../../daemon/engines/cometbft/rpc.ts'
-import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
-import { VALIDATOR_HISTORY } from '../../operator/network/config-text.ts'
-import { createNetwork, type NetworkFiles } from '../../operator/network/init.ts'
+import type { NetworkFiles } from '../../operator/network/init.ts'
 import { CONTEXT_FILE } from '../../operator/network/new-context.ts'
 import { UNATTENDED_MS } from '../../operator/network/node-folder.ts'
 import { type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
-import { newAuthorityUrlOf } from '../../platform/http/authority-url.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { outOfReach } from '../../platform/program/unit-reach.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
-import {
-  checkTrusted,
-  daemonApart,
-  daemonBeside,
-  type Host,
-  hostsOf,
-  nodeAddressesOn,
-  PORTS,
-  wayTo,
-} from './cometbft-hosts.ts'
+import { checkTrusted, daemonApart, daemonBeside, type Host, hostsOf, PORTS, wayTo } from './cluster-hosts.ts'
 import { type InitKey, keyForInit } from './cometbft-init-key.ts'
 import type { Options } from './commands.ts'
+import { controlPlaneFor, nodeNameAt, writeEngineCluster } from './engine-cluster.ts'
 
 export type CometbftInitOptions = Options['cometbft']['init']
 
 const CLUSTER = 'validator'
 const TOKEN = 'operator.token'
 const DAEMONS = 'daemons'
-/** MJ1: with at least this many hosts, the nodes elect their master by majority, and need no control plane. */
-const OWN_ARBITER_FROM = 3
 
 /** What `init` has written. The instructions that it prints depend on these values. */
 interface Written {
@@ -68,12 +55,7 @@ interface Written {
 export async function cometbftInit(named: string, options: CometbftInitOptions): Promise<void> {
   const { hosts, daemons } = layoutOf(options)
   const isApart = options.daemons !== undefined
-  const authorityUrl = options.authorityUrl === undefined ? null : newAuthorityUrlOf(options.authorityUrl)
-  if (authorityUrl === null && hosts.length < OWN_ARBITER_FROM) {
-    throw new BatonError('BAD_REQUEST', `${hosts.length} hosts cannot decide by a majority which of them votes`, {
-      remedy: 'name a third host, or a control plane with --authority-url',
-    })
-  }
+  const authorityUrl = controlPlaneFor(hosts, options.authorityUrl)
   const old = homeAt(resolve(named))
   const key = await keyForInit(old, options)
   const missing = [old.configFile, old.genesisFile].find((file) => !existsSync(file))
@@ -93,32 +75,19 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
     return { kind: 'cometbft', ...daemon, ...ENGINE_FILES, ...key.settings }
   }
   const now = Date.now()
-  const files = await createNetwork({
-    network: CLUSTER,
+  const files = await writeEngineCluster({
+    name: CLUSTER,
+    hosts,
     out: options.out,
-    clusters: [
-      {
-        cluster: CLUSTER,
-        nodes: daemons.map(({ name }, at) => ({ node: name, site: name, priority: hosts.length - at })),
-        arbiter: hosts.length < OWN_ARBITER_FROM ? 'edge' : 'majority',
-      },
-    ],
-    addressOf: (_, at) => nodeAddressesOn(hosts[at]!),
     authorityUrl,
-    ...(authorityUrl === null ? {} : { worker: await bundledWorker() }),
     preset: options.preset,
-    // SG9: with `required`, a master never signs alone. Two hosts get `preferred`, because the loss of either host
-    // would otherwise stop the votes.
-    policy: { durability: hosts.length < OWN_ARBITER_FROM ? 'preferred' : 'required' },
-    settings: (node) => ({ engine: engineOf(node), history: VALIDATOR_HISTORY }),
+    engineOf,
     moreFiles: [
       ...homes.flatMap((home, at) => filesOfHome(home, daemons[at]!, program)),
       ...(key.text === null
         ? []
         : [{ path: join('nodes', daemons[0]!.name, ENGINE_FILES.key), content: key.text, secret: true }]),
     ],
-    // The tokens end with the certificates, so that the alert about those covers them too.
-    tokensMs: UNATTENDED_MS,
     now,
   })
   const validUntil = now + UNATTENDED_MS
@@ -150,18 +119,17 @@ export async function cometbftInit(named: string, options: CometbftInitOptions):
 
 function layoutOf(options: CometbftInitOptions): { hosts: readonly Host[]; daemons: readonly NewNode[] } {
   const refuse = (why: string, remedy: string) => new BatonError('BAD_REQUEST', why, { remedy })
-  const nameOf = (at: number) => `n${at + 1}`
   if (options.hosts.length < 2) throw refuse('--hosts needs at least two hosts', "name the validator's host first")
   if (options.daemons === undefined) {
     const hosts = hostsOf('--hosts', options.hosts, PORTS.withDaemon)
-    return { hosts, daemons: hosts.map((host, at) => daemonBeside(nameOf(at), host)) }
+    return { hosts, daemons: hosts.map((host, at) => daemonBeside(nodeNameAt(at), host)) }
   }
   const hosts = hostsOf('--hosts', options.hosts, PORTS.signer)
   const apart = hostsOf('--daemons', options.daemons, PORTS.daemon, hosts)
   if (apart.length !== hosts.length)
     throw refuse(`--hosts names ${hosts.length}, and --daemons ${apart.length}`, 'name one daemon for each signer')
   checkTrusted(apart, options.trustNetwork)
-  return { hosts, daemons: apart.map((host, at) => daemonApart(nameOf(at), host)) }
+  return { hosts, daemons: apart.map((host, at) => daemonApart(nodeNameAt(at), host)) }
 }
 
 /** Reads the chain id from the genesis, or asks the daemon if the genesis is too large to parse. */

@@ -25,8 +25,8 @@ import { readText } from '../../platform/text/read-text.ts'
 import { keepNotices, noticesIn, verifiedNotices } from '../../setup/identity/known-notices.ts'
 import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { withSource } from '../owner/policy/source.ts'
+import { daemonBeside, hostsOf, nodeAddressesOn, PORTS, wayTo } from './cluster-hosts.ts'
 import { withEngine } from './cometbft.ts'
-import { daemonBeside, hostsOf, nodeAddressesOn, PORTS, wayTo } from './cometbft-hosts.ts'
 import type { Options } from './commands.ts'
 
 type ReplaceOptions = Options['cometbft']['replaceHost']

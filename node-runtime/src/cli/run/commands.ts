@@ -28,6 +28,7 @@ export function addCommands(program: Command) {
     archive: addArchive(program),
     compact: addCompact(program),
     rebuild: addRebuild(program),
+    engine: addEngine(program),
     cometbft: addCometbft(program),
   }
 }
@@ -173,6 +174,40 @@ function addRebuild(program: Command) {
   return command
 }
 
+const listOf = (text: string) => text.split(',').map((name) => name.trim())
+const CONTROL_PLANE = ['--authority-url <url>', 'address of a control plane; needed only with two hosts'] as const
+
+function presetOption() {
+  return new Option('--preset <name>', 'timing between the hosts')
+    .choices(['fast', 'lan', 'metro', 'wan'])
+    .default('metro')
+}
+
+function addEngine(program: Command) {
+  const init = program
+    .command('engine')
+    .description('put a member of your own consensus under Baton')
+    .command('init')
+    .description('write a cluster whose master runs your program, and keeps its write-ahead log')
+    .argument('<program...>', 'the program and its arguments, after --')
+    .requiredOption('--name <name>', 'name of the cluster, which the program gets in BATON_CLUSTER')
+    .requiredOption(
+      '--hosts <names>',
+      'hosts, separated by commas; HOST:PORT for other ports than 7100 and 7101',
+      listOf,
+    )
+    .option(
+      '--probe <command>',
+      'shell command that fails while the member does not work, or a standby could not take over',
+    )
+    .option('--out <folder>', 'folder to write into (default: the name)')
+    .option(...CONTROL_PLANE)
+    .addOption(presetOption())
+    .option('--json', 'print one JSON object')
+  init.action(lazy(async () => (await import('./engine-init.ts')).engineInit))
+  return { init }
+}
+
 function addCometbft(program: Command) {
   const group = program.command('cometbft').description('bring a CometBFT validator under Baton, and back')
   const shared = (command: Command) =>
@@ -180,7 +215,6 @@ function addCometbft(program: Command) {
       .requiredOption('--config <file>', 'the TOML file of the node')
       .option('--yes', 'do not ask for confirmation')
       .option('--json', 'print one JSON object')
-  const listOf = (text: string) => text.split(',').map((name) => name.trim())
   const init = group
     .command('init')
     .description('write a cluster for a validator: one folder for each host, with a CometBFT node of the same chain')
@@ -211,12 +245,8 @@ function addCometbft(program: Command) {
       'with --daemons: only the signers can reach these addresses, and only the daemons can answer there',
     )
     .option('--out <folder>', 'folder to write into', 'cluster')
-    .option('--authority-url <url>', 'address of a control plane; needed only with two hosts')
-    .addOption(
-      new Option('--preset <name>', 'timing between the hosts')
-        .choices(['fast', 'lan', 'metro', 'wan'])
-        .default('metro'),
-    )
+    .option(...CONTROL_PLANE)
+    .addOption(presetOption())
     .option('--json', 'print one JSON object')
   init.action(lazy(async () => (await import('./cometbft-init.ts')).cometbftInit))
   const adopt = shared(group.command('adopt'))

@@ -9,8 +9,8 @@ import type { EngineModule } from './chain-engine.ts'
  */
 export interface EngineKind<Table = object, Config extends EngineConfig = EngineConfig>
   extends EngineSettings<Table, Config> {
-  /** SG1: the cluster signs the engine's votes. */
-  readonly signs: boolean
+  /** What the cluster's log keeps for the engine: what it has signed (SG1), or its write-ahead log (WL1). */
+  readonly guards: 'signatures' | 'records' | 'nothing'
   load(): Promise<EngineModule<Config>>
   /** How much longer than usual the engine may take to stop. */
   stopMs?(config: Config): number

@@ -124,9 +124,9 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
     if (output.kind === 'signature' || output.kind === 'notSigned') signing?.onAnswer(output)
     if (output.kind !== 'mastership') return
     if (output.master) engine.promote()
-    // A master that is granted its own next epoch leads again in the same step, and its chain need not notice. But a signer must answer the
-    // requests of the old epoch.
-    else if (signing !== undefined || !isLeading(state())) engine.demote()
+    // A master that is granted its own next epoch leads again in the same step, and its chain need not notice. But what a guarded engine
+    // has asked under the old epoch is void.
+    else if (state().config.signs === true || !isLeading(state())) engine.demote()
   })
   return {
     start() {

@@ -1,9 +1,10 @@
 import { cometbft } from './cometbft/kind.ts'
 import type { EngineKind } from './engine-kind.ts'
 import { exec } from './exec/kind.ts'
+import { guarded } from './guarded/kind.ts'
 
 /** Every kind of engine. */
-export const ENGINE_KINDS: readonly EngineKind[] = [cometbft, exec]
+export const ENGINE_KINDS: readonly EngineKind[] = [cometbft, exec, guarded]
 
 /** @param settings a table or a configuration that has passed the schema */
 export function engineKind(settings: { readonly kind: string }): EngineKind {

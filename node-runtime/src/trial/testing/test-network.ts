@@ -20,9 +20,11 @@ import { readModuleFile } from '../../daemon/chain/application/module-file.ts'
 import { needWorkerd } from '../../operator/control-plane/workerd.ts'
 import { checked } from '../../platform/text/check-input.ts'
 import type { ApplicationModule } from '../../setup/application-module.ts'
+import { resolveProgram } from '../../setup/config/engine-table.ts'
 import { check } from '../local-network/checker/check.ts'
 import { DemoNetwork } from '../local-network/network.ts'
 import type { NodeProcess } from '../local-network/node-process.ts'
+import { readStatus } from '../local-network/node-status.ts'
 import { waitFor } from '../local-network/wait.ts'
 import {
   installFaultyApplication,
@@ -32,22 +34,29 @@ import {
 } from '../local-network/wrong-application.ts'
 import type { TestNetwork, TestNetworkOptions, TestNode } from './types.ts'
 
+/** A node would look for a relative path in its own folder. */
+const COMMAND = z
+  .array(z.string())
+  .min(1)
+  .transform(([program, ...args]) => [resolveProgram(process.cwd(), program!), ...args])
 const OPTIONS = z.strictObject({
   members: z.int().min(1).max(LIMITS.clusters).default(1),
   nodesPerCluster: z.int().min(1).max(8).default(2),
   preset: z.enum(['fast', 'lan', 'metro', 'wan']).default('metro'),
   application: z.union([z.string(), z.instanceof(URL)], 'must be the path or URL of the file of a module').optional(),
+  engine: z.strictObject({ run: COMMAND, probe: COMMAND.optional() }).optional(),
   allFaults: z.boolean().default(false),
 })
 /** No test should wait for the pauses that protect a real network from flapping. */
 const POLICY = { recoverAfterMs: 10_000, settleTimeMs: 5_000, switchesPerHour: 60 } as const
 const FUNDS = { asset: 'c1/coin', amount: 1_000_000 }
 const FIRST_BLOCK_MS = 60_000
+const ENGINE_MS_MAX = 40_000
 const BAR_MS_MAX = 60_000
 
 /** Resolves when every cluster could fail over. @throws BatonError with the last lines of the logs, if the network does not start */
 export async function testNetwork(options: TestNetworkOptions = {}): Promise<TestNetwork> {
-  const { members, application: named, allFaults, ...layout } = checked(OPTIONS, options, 'options')
+  const { members, application: named, allFaults, engine, ...layout } = checked(OPTIONS, options, 'options')
   const file = named instanceof URL || named?.startsWith('file:') ? fileURLToPath(named) : named
   needWorkerd()
   await using starting = new AsyncDisposableStack()
@@ -62,6 +71,7 @@ export async function testNetwork(options: TestNetworkOptions = {}): Promise<Tes
     policy: POLICY,
     application: file,
     siteLink: allFaults,
+    ...(engine && { settings: { engine: { kind: 'guarded', ...engine } } }),
     // A test runner's own options, such as a debugger or a loader, are not for the nodes.
     environment: (node) =>
       allFaults && file !== undefined
@@ -97,6 +107,7 @@ export async function testNetwork(options: TestNetworkOptions = {}): Promise<Tes
   client.receipts.clear()
 
   const faults = faultsOf(network, allFaults)
+  if (engine !== undefined) await Promise.all(owners.map(({ cluster }) => faults.master(cluster)))
   const running = starting.move()
   const close = () => running.disposeAsync()
   return {
@@ -162,7 +173,7 @@ function faultsOf(network: DemoNetwork, allFaults: boolean) {
     },
     async master(cluster: string) {
       oneOf('cluster', cluster, nodes, (node) => node.cluster)
-      return nodes[network.nodes.indexOf((await network.master(cluster)).node)]!
+      return nodes[network.nodes.indexOf(await workingMaster(network, cluster))]!
     },
     site: (name: string) => processes(oneOf('site', name, network.nodes, ({ files }) => files.site)),
     cutSites() {
@@ -180,8 +191,25 @@ function faultsOf(network: DemoNetwork, allFaults: boolean) {
         await waitFor(`the bar on ${node.files.node} to end`, BAR_MS_MAX, isCleared, 250)
       }
       await network.whole()
+      for (const { cluster } of network.files.owners) await workingMaster(network, cluster)
     },
   }
+}
+
+async function workingMaster(network: DemoNetwork, cluster: string): Promise<NodeProcess> {
+  let problem: string | null | undefined
+  const working = async () => {
+    const { node } = await network.master(cluster)
+    if (network.settings.engine === undefined) return node
+    const status = await readStatus(node.files)
+    problem = status?.engine?.problem ?? problem
+    return status?.voting?.state === 'takes-part' && status.role === 'master' ? node : undefined
+  }
+  return waitFor(`the engine of ${cluster}`, ENGINE_MS_MAX, working).catch((cause: unknown) => {
+    throw problem
+      ? new BatonError('NOT_VOTING', `the engine of ${cluster} does not take part: ${problem}`, { cause })
+      : cause
+  })
 }
 
 async function registryOf({ authorityUrl: url, files }: DemoNetwork, cluster: string) {

@@ -10,6 +10,8 @@ export interface TestNetworkOptions {
   readonly preset?: 'fast' | 'lan' | 'metro' | 'wan'
   /** The file of your own module. */
   readonly application?: string | URL
+  /** A program of your own consensus, which the master of each member runs with its write-ahead log. It runs in the folder of its node, so name files by absolute paths. */
+  readonly engine?: { readonly run: readonly string[]; readonly probe?: readonly string[] }
   /** Prepares `cutSites` and `computeWrongResults`. The sites then talk through this process, and each node wraps its application. */
   readonly allFaults?: boolean
 }
@@ -49,7 +51,7 @@ export interface TestNetwork extends AsyncDisposable {
   readonly folder: string
   readonly nodes: readonly TestNode[]
   readonly controlPlane: { stop(): Promise<void>; start(): Promise<void> }
-  /** Waits until the cluster has a running master. */
+  /** Waits until the cluster has a running master. With `engine`, its program has then read the log. */
   master(cluster: string): Promise<TestNode>
   site(name: string): Processes
   /** The key of a member's owner, which may issue its assets. */

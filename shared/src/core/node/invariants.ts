@@ -8,7 +8,10 @@ import { votersOf } from './voters.ts'
 /** The first broken invariant of a step from `before`, as a sentence that names its rule; null when all hold. */
 export function brokenNode(before: NodeState, { state, send }: NodeStep): string | null {
   for (const one of send) {
-    if ((one.kind === 'sign' || one.kind === 'signature') && !leadsUnder(state, one.token))
+    if (
+      (one.kind === 'sign' || one.kind === 'signature' || one.kind === 'recordsHeld') &&
+      !leadsUnder(state, one.token)
+    )
       return 'GU2: an act is released by a node that does not lead'
   }
   for (const one of send) {

@@ -19,6 +19,8 @@ import { lowersHeight } from './log/interpret.ts'
 import { leaveOnDisk } from './log/on-disk.ts'
 import { BLANK_LOG, type DecidedHeight, type LoggedSignature, type TransferMark } from './log/types.ts'
 import { BLANK_PEERS } from './peers/types.ts'
+import { afterEntry } from './records/series.ts'
+import { NO_RECORDS } from './records/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
 import { blankResults } from './results/types.ts'
 import type { CoreNodeConfig, NodeState } from './state.ts'
@@ -43,6 +45,7 @@ export function openNode(
   const transferMarks: TransferMark[] = []
   const tokenHeights = new Map<Jws, Height>()
   const signatures: LoggedSignature[] = []
+  let records = NO_RECORDS
   const verified = new Set(stored.masterships.map(({ credential }) => credential.grant))
   const tip = chain.tip.height
   for (const entry of stored.entries) {
@@ -94,6 +97,9 @@ export function openNode(
       case 'signature':
         signatures.push({ index: entry.index, state: content.value.state })
         break
+      case 'records':
+        records = afterEntry(records, entry.index, content.value)
+        break
       case 'barrier':
         break
     }
@@ -132,6 +138,7 @@ export function openNode(
       recovered: stored.recovered,
       crossed: stored.crossed,
     },
+    records,
     restart: {
       phase: { kind: 'asking' },
       nodes: storedNodes(stored, config),

@@ -14,6 +14,7 @@ import type { HeightsState } from './heights/types.ts'
 import type { LogState } from './log/types.ts'
 import type { MastershipState } from './mastership/types.ts'
 import type { PeersState } from './peers/types.ts'
+import type { RecordsState } from './records/types.ts'
 import type { Recovery } from './recovery/types.ts'
 import type { RestartState } from './restart/types.ts'
 import type { ResultsState } from './results/types.ts'
@@ -30,8 +31,12 @@ export interface CoreNodeConfig {
   readonly engine?: boolean
   /** This cluster signs for a foreign engine (SG1). */
   readonly signs?: boolean
+  /** The log has the write-ahead log of that engine (WL1). Such a cluster also `signs`. */
+  readonly keepsRecords?: boolean
   /** GU6: at least 8. Default: that of `LIMITS`. */
   readonly logHeightsKept?: number
+  /** GU6: so many bytes of an engine's records cause a compaction. The simulator has a lower number. */
+  readonly recordBytesKept?: number
   /** Of a cluster that is its own arbiter (MJ1). */
   readonly arbiterNodes?: readonly NodeId[]
 }
@@ -49,6 +54,7 @@ export interface NodeState {
   /** Set while this node leads in recovery and must not vote (RC2). */
   readonly recovery: Recovery | null
   readonly log: LogState
+  readonly records: RecordsState
   readonly restart: RestartState
   readonly heights: HeightsState
   readonly mastership: MastershipState

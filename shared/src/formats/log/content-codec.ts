@@ -34,6 +34,11 @@ export function encodeContent(content: EntryContent): Uint8Array {
     }
     case 'signature':
       return encodeCanonical(writeSignState(content.state))
+    case 'records': {
+      const { series, written, total, previous, keeps, bytes } = content
+      const place = written && [written.generation, written.epoch, written.index]
+      return encodeCanonical([series, place, total, previous, keeps, bytes])
+    }
     default:
       return unreachable(content)
   }
@@ -83,6 +88,16 @@ export function decodeContent(kind: EntryKind, body: Uint8Array): Result<EntryCo
       }))
     case 'signature':
       return decodeFields(body, (fields) => ({ kind, state: readSignState(fields) }))
+    case 'records':
+      return decodeFields(body, (fields) => ({
+        kind,
+        series: fields.logIndex(),
+        written: fields.nullable(() => fields.array((place) => ({ ...place.token(), index: place.logIndex() }))),
+        total: fields.count(),
+        previous: fields.logIndex(),
+        keeps: fields.logIndex(),
+        bytes: fields.bytes(LIMITS.appendedBytes),
+      }))
     default:
       return unreachable(kind)
   }

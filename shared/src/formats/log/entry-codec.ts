@@ -17,6 +17,7 @@ export const ENTRY_KINDS: readonly EntryKind[] = [
   'legacy',
   'polka',
   'signature',
+  'records',
 ]
 
 /**

@@ -1,6 +1,6 @@
 /** Decoded log entries. Acts of this cluster are recorded unsigned; they are signed when the entry is held (GU2). */
 
-import type { Credential, Hash, Height, NodeId, Round } from '../../base/ids.ts'
+import type { Credential, Hash, Height, LogIndex, NodeId, Round, Token } from '../../base/ids.ts'
 import type { CommitVote, VoteType } from '../votes/messages.ts'
 import type { SignState } from './sign-state.ts'
 
@@ -64,6 +64,27 @@ export interface SignatureContent {
   readonly state: SignState
 }
 
+/** The token and the index under which a program's last append was first written. A copy keeps them, so that two logs can be compared. */
+export interface Written extends Token {
+  readonly index: LogIndex
+}
+
+/** WL1: a piece of the write-ahead log of an engine. That log is the `bytes` of all entries of one series, in their order. */
+export interface RecordsContent {
+  readonly kind: 'records'
+  /** The index of the first entry of the series. A checkpoint begins a new series, and so does a copy. */
+  readonly series: LogIndex
+  /** Null in a draft: a piece of a series that is not complete yet. The newest entry that is no draft names the series that counts. */
+  readonly written: Written | null
+  /** The bytes of the series, including this entry. */
+  readonly total: number
+  /** The newest earlier entry that is no draft, or 0. A truncation follows these links. */
+  readonly previous: LogIndex
+  /** GU6: compaction must keep the entries from this index on. */
+  readonly keeps: LogIndex
+  readonly bytes: Uint8Array
+}
+
 export type EntryContent =
   | VoteContent
   | ProposalContent
@@ -74,6 +95,7 @@ export type EntryContent =
   | TransferContent
   | PolkaContent
   | SignatureContent
+  | RecordsContent
 
 /** The prevotes that justify a lock, each with the token under which it counted. With them a new master can prove the lock to others (L28). */
 export interface PolkaContent {

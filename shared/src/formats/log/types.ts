@@ -4,10 +4,11 @@ import type { Hash, LogIndex, NodeId, Token, Version } from '../../base/ids.ts'
 /**
  * What an entry holds. `barrier` opens an epoch (GU3); `body` is the bytes of a block (GU7); `proposal` and `vote` are this cluster's own
  * acts, written before they leave (GU2); `polka` is the prevotes that justify a lock (GU7); `decided` is a certificate; `token` is another
- * cluster's grant (NW1); `legacy` opens and closes a transferred log (RC3); `signature` is what was signed for a foreign engine (SG1).
+ * cluster's grant (NW1); `legacy` opens and closes a transferred log (RC3); `signature` is what was signed for a foreign engine (SG1);
+ * `records` is a piece of an engine's write-ahead log (WL1).
  */
 export type EntryKind =
-  'barrier' | 'body' | 'proposal' | 'vote' | 'decided' | 'token' | 'legacy' | 'polka' | 'signature'
+  'barrier' | 'body' | 'proposal' | 'vote' | 'decided' | 'token' | 'legacy' | 'polka' | 'signature' | 'records'
 
 export interface LogEntry {
   readonly index: LogIndex

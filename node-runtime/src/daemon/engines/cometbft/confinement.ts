@@ -10,9 +10,9 @@ import { scriptBeside } from '../../../platform/program/script-beside.ts'
 import type { NodeConfig } from '../../../setup/config/types.ts'
 import { lastLineOf } from '../last-line.ts'
 import { sharePaths } from '../shares/share-paths.ts'
+import { socketPath } from '../socket-path.ts'
 import type { Confinement } from './confine-process.ts'
 import type { CometbftConfig } from './kind.ts'
-import { socketPath } from './link/socket-path.ts'
 
 export type ValidatorNode = Pick<
   NodeConfig,
@@ -44,7 +44,7 @@ export function confiningCommand(config: ValidatorNode): readonly [string, ...st
   const confinement: Confinement = {
     hidden: [...secrets, ...trusted].filter((path) => typeof path === 'string'),
     home: engine.home,
-    sockets: dirname(socketPath(dataFolder)),
+    sockets: dirname(socketPath(dataFolder, 'signer.sock')),
     temporary: tmpdir(),
   }
   return [process.execPath, '--disable-sigusr1', PROGRAM, JSON.stringify(confinement)]

@@ -13,6 +13,7 @@ import type { ChainReport, EngineCause, NodeEngine, StrandedVotes as Shown } fro
 import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { formatAddress } from '../../../platform/sockets/address.ts'
 import type { ChainEngine } from '../chain-engine.ts'
+import { preparedSocketPath, socketPath } from '../socket-path.ts'
 import { BlockSync } from './block-sync.ts'
 import { cutOffBeside } from './cut-off.ts'
 import { withoutEnv } from './env-prefix.ts'
@@ -21,7 +22,6 @@ import type { Validator } from './key.ts'
 import type { CometbftConfig } from './kind.ts'
 import { screen } from './link/screen.ts'
 import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
-import { preparedSocketPath, socketPath } from './link/socket-path.ts'
 import { OpenVotes } from './open-votes.ts'
 import { keepSignState } from './own-signer.ts'
 import { voteIn } from './privval.ts'
@@ -148,7 +148,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       this.#address = config.remote.signer
       return
     }
-    const socket = preparedSocketPath(dataFolder)
+    const socket = preparedSocketPath(dataFolder, 'signer.sock')
     this.#address = { path: socket }
     keepSignState(homeAt(config.home))
     // Remove these variables, because CometBFT prefers them to `--home`.
@@ -161,7 +161,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       ...(ports.launcher && { launcher: ports.launcher }),
       ...engineProcessOf(dataFolder),
       // CometBFT leaves its socket file behind, and does not start while that file exists.
-      prepare: () => rmSync(preparedSocketPath(dataFolder), { force: true }),
+      prepare: () => rmSync(preparedSocketPath(dataFolder, 'signer.sock'), { force: true }),
       started: (pid) => log.info({ event: 'engine-started', pid }, `${programOf(config)} runs as process ${pid}`),
       ended: (why) => {
         this.#compared = false
@@ -522,7 +522,7 @@ export function startArguments({ args = [], home }: CometbftConfig): readonly st
 export function engineProcessOf(dataFolder: string) {
   return {
     pidFile: join(dataFolder, 'engine.pid'),
-    mark: `unix://${socketPath(dataFolder)}`,
+    mark: `unix://${socketPath(dataFolder, 'signer.sock')}`,
     stopFile: new StopFile(dataFolder),
   }
 }

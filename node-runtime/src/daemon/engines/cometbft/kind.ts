@@ -78,7 +78,7 @@ export const cometbft: EngineKind<Table, CometbftConfig> = {
         signer === undefined ? null : { signer: parseAddress(signer)!, rpc: withoutEndSlash(rpc!), chain: chain! },
     }
   },
-  signs: true,
+  guards: 'signatures',
   load: () => import('./open.ts'),
   checkHost: async (engine, node) => (await import('./check-setup.ts')).checkHost({ ...node, engine }),
   async peerPort({ home, remote }) {

@@ -15,7 +15,7 @@ export interface Ended {
   readonly said: string
 }
 
-type Environment = Readonly<Record<string, string>>
+export type Environment = Readonly<Record<string, string>>
 
 /** For the chain's process to close its files. */
 const GRACE_MS = 10_000
@@ -28,8 +28,11 @@ const END_WITH_THE_NODE: readonly CommandName[] = ['fence', 'promote']
 const GUARD = 'read -r _; kill -s KILL -- "-$1"; shift; exec "$@"'
 const END_COMMAND = scriptBeside(import.meta, 'end-command')
 
+/** A command that is left out succeeds. */
+type CommandTable = Pick<ExecConfig, 'commandMs'> & { readonly [Name in CommandName]?: readonly string[] | undefined }
+
 export class Commands {
-  readonly #config: Omit<ExecConfig, 'kind'>
+  readonly #config: CommandTable
   /** Tells the commands of this node from those of other nodes on the host. */
   readonly #owner: string
   /** Has the mark of the running command, for the next process of this node. */
@@ -37,7 +40,7 @@ export class Commands {
   /** A command whose processes have not all ended. */
   #surviving: Family | null = null
 
-  constructor(config: Omit<ExecConfig, 'kind'>, node: string, dataFolder: string) {
+  constructor(config: CommandTable, node: string, dataFolder: string) {
     this.#config = config
     this.#owner = `${node}:${dataFolder}`
     this.#file = join(dataFolder, 'engine-command')
@@ -66,15 +69,16 @@ export class Commands {
   }
 
   async #runOnce(name: CommandName, environment: Environment, signal: AbortSignal): Promise<Ended> {
+    const [program, ...args] = this.#config[name] ?? []
+    if (program === undefined) return { ok: true, said: 'nothing to run' }
     const mark = `${this.#owner}:${name}:${randomUUID()}`
     await writeFile(this.#file, mark).catch((error: Error) => {
       // A full disk must not keep a node in the chain.
       if (name !== 'demote') throw error
     })
     if (signal.aborted) return { ok: false, said: 'stopped' }
-    const [program, ...args] = this.#config[name]
     const env = { ...process.env, ...environment, [MARK]: mark }
-    const child = spawn(program!, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
     const family = child.pid === undefined ? null : { mark, leader: leaderOf(child.pid) }
     const guard = family !== null && END_WITH_THE_NODE.includes(name) ? guardOf(family) : null
     const ended = await outcomeOf(child, this.#config.commandMs, signal)
@@ -94,7 +98,7 @@ export class Commands {
 }
 
 /** @throws Error when a process does not end */
-async function end(family: Family | null, graceMs = 0): Promise<boolean> {
+export async function end(family: Family | null, graceMs = 0): Promise<boolean> {
   if (family === null) return false
   const { found, survivors } = await endFamily(family, graceMs)
   if (survivors.length === 0) return found
@@ -102,7 +106,7 @@ async function end(family: Family | null, graceMs = 0): Promise<boolean> {
 }
 
 /** A process that outlives this one, to end the command. */
-function guardOf({ mark, leader }: Required<Family>): ChildProcess {
+export function guardOf({ mark, leader }: Required<Family>): ChildProcess {
   const args = ['-c', GUARD, 'baton-guard', String(leader.pid), process.execPath, END_COMMAND, mark]
   // Without it, the next start of the node ends the command.
   return spawn('/bin/sh', args, { stdio: ['pipe', 'ignore', 'ignore'], detached: true }).on('error', () => undefined)

@@ -12,9 +12,9 @@ import { Commands, type Ended } from './command.ts'
 import type { CommandName, ExecConfig } from './kind.ts'
 
 export interface ExecPorts {
-  readonly config: ExecConfig
-  readonly node: string
-  readonly dataFolder: string
+  readonly commands: Pick<Commands, 'run'>
+  /** For messages: what a new master waits for, and what `promote` is called. */
+  readonly words?: { readonly starting: string; readonly promote: string }
   /** For all commands. */
   readonly environment: () => Readonly<Record<string, string>>
   /** `behind()` may have another answer now. */
@@ -31,23 +31,22 @@ const PROBE_MS = 2_000
  */
 const GIVE_WAY = { after: 3, forEachMs: 10_000, mostMs: 300_000 }
 
-export function open(
-  config: ExecConfig,
-  { config: own, state, clock, log }: Node,
-  { changed }: EngineContext,
-): ChainEngine {
-  const { node, cluster, dataFolder } = own
+export function open(config: ExecConfig, node: Node, context: EngineContext): ChainEngine {
+  const commands = new Commands(config, node.config.node, node.config.dataFolder)
+  return new ExecEngine({ commands, ...portsOf(node, context) })
+}
+
+export function portsOf({ config, state, clock, log }: Node, { changed }: EngineContext): Omit<ExecPorts, 'commands'> {
   const environment = () => ({
-    BATON_NODE: node,
-    BATON_CLUSTER: cluster,
+    BATON_NODE: config.node,
+    BATON_CLUSTER: config.cluster,
     BATON_EPOCH: String(state().guard.token.epoch),
   })
-  return new ExecEngine({ config, node, dataFolder, environment, changed, now: clock.now, log })
+  return { environment, changed, now: clock.now, log }
 }
 
 export class ExecEngine implements ChainEngine {
   readonly #ports: ExecPorts
-  readonly #commands: Commands
   #isMaster = false
   /** A mastership has ended, and `demote` has not succeeded since. It runs also if the node is master again: another one may have been meanwhile. */
   #mustLeave = false
@@ -64,7 +63,6 @@ export class ExecEngine implements ChainEngine {
 
   constructor(ports: ExecPorts) {
     this.#ports = ports
-    this.#commands = new Commands(ports.config, ports.node, ports.dataFolder)
   }
 
   start(): void {
@@ -81,7 +79,15 @@ export class ExecEngine implements ChainEngine {
 
   heldBack(): string | null {
     if (!this.#isMaster) return null
-    return this.#failed ?? (this.#takesPart === true ? null : 'fence and promote have not ended yet')
+    const starting = this.#ports.words?.starting ?? 'fence and promote have not ended yet'
+    return this.#failed ?? (this.#takesPart === true ? null : starting)
+  }
+
+  /** What `promote` has started has ended by itself, so a master runs `fence` and `promote` again. */
+  ended(): void {
+    if (this.#takesPart !== true) return
+    this.#takesPart = null
+    this.#interrupt.abort()
   }
 
   chain(): null {
@@ -171,20 +177,21 @@ export class ExecEngine implements ChainEngine {
 
   async #told(name: CommandName, signal: AbortSignal): Promise<boolean> {
     const { ok, said } = await this.#run(name, signal)
-    const { log } = this.#ports
-    if (ok) log.info({ event: 'engine-command', command: name }, `${name}: ${said}`)
-    else log.error({ event: 'engine-command-failed', command: name, why: said }, `${name} has failed: ${said}`)
-    this.#failed = ok || signal.aborted ? null : `${name} has failed: ${said}`
+    const { log, words } = this.#ports
+    const what = name === 'promote' ? (words?.promote ?? name) : name
+    if (ok) log.info({ event: 'engine-command', command: name }, `${what}: ${said}`)
+    else log.error({ event: 'engine-command-failed', command: name, why: said }, `${what} has failed: ${said}`)
+    this.#failed = ok || signal.aborted ? null : `${what} has failed: ${said}`
     return ok
   }
 
   #run(name: CommandName, signal: AbortSignal): Promise<Ended> {
     const role = this.#isMaster && name !== 'demote' ? 'master' : 'standby'
-    return this.#commands.run(name, { ...this.#ports.environment(), BATON_ROLE: role }, signal)
+    return this.#ports.commands.run(name, { ...this.#ports.environment(), BATON_ROLE: role }, signal)
   }
 }
 
 /** Ends early when `signal` is aborted. */
-function pause(ms: number, signal: AbortSignal): Promise<void> {
+export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return sleep(ms, undefined, { signal }).catch(() => undefined)
 }

@@ -32,7 +32,7 @@ export const exec: EngineKind<Table, ExecConfig> = {
     ...mapCommands(table, ([program, ...args]) => [resolveProgram(folder, program!), ...args]),
     commandMs: table.commandMs ?? (30_000 as Ms),
   }),
-  signs: false,
+  guards: 'nothing',
   load: () => import('./engine.ts'),
   // A `demote` may be running already, another one follows it, and each may run its command twice.
   stopMs: ({ commandMs }) => 4 * commandMs,

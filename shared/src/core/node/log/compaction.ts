@@ -1,13 +1,16 @@
 /** GU6: removes the entries of old heights from the log. */
 
-import type { Height } from '../../../base/ids.ts'
+import type { Height, LogIndex } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
+import { setRecords } from '../records/series.ts'
 import type { NodeState } from '../state.ts'
 import { logTokens } from './log-entries.ts'
 import { runGuard } from './run-guard.ts'
 import { renewSignature } from './sign-for-engine.ts'
 import { firstSignature } from './signatures.ts'
+
+const RECORD_BYTES_KEPT = 16_000_000
 
 /** Keeps the last heights for followers that lag. Compacts only every few heights, to save work. */
 export function compactLog(step: CurrentStep, height: Height): void {
@@ -17,12 +20,24 @@ export function compactLog(step: CurrentStep, height: Height): void {
   const due = step.state.log.executedAt.filter((entry) => entry.height <= height - kept)
   if (due.length > 0) renewSignature(step, due.at(-1)!.index)
   const needed = firstNeeded(step.state)
-  const old = due.filter(({ index }) => index < needed)
-  const newest = old.at(-1)
-  if (newest === undefined) return
+  const newest = due.findLast(({ index }) => index < needed)
+  if (newest !== undefined) compactUpTo(step, newest.index)
+}
+
+/** WL5: an engine may write far more than a few blocks have, so its checkpoints free the log without a new height. */
+export function compactRecords(step: CurrentStep): void {
+  const { records, guard } = step.state
+  if (records.grown < (step.state.config.recordBytesKept ?? RECORD_BYTES_KEPT)) return
+  const upTo = Math.min(firstNeeded(step.state) - 1, guard.knownHeld) as LogIndex
+  if (upTo <= guard.base.index) return
+  setRecords(step, { grown: 0 })
+  compactUpTo(step, upTo)
+}
+
+function compactUpTo(step: CurrentStep, upTo: LogIndex): void {
   logTokens(step)
-  setLog(step, { executedAt: step.state.log.executedAt.filter((entry) => !old.includes(entry)) })
-  runGuard(step, { kind: 'compact', upTo: newest.index })
+  setLog(step, { executedAt: step.state.log.executedAt.filter(({ index }) => index > upTo) })
+  runGuard(step, { kind: 'compact', upTo })
 }
 
 /**
@@ -32,5 +47,5 @@ export function compactLog(step: CurrentStep, height: Height): void {
 function firstNeeded(state: NodeState): number {
   const { bodies, acts } = state.log
   const logged = [...bodies.values()].map((body) => body.logged ?? Number.POSITIVE_INFINITY)
-  return Math.min(...logged, ...acts.map(({ index }) => index), firstSignature(state))
+  return Math.min(...logged, ...acts.map(({ index }) => index), firstSignature(state), state.records.keeps)
 }

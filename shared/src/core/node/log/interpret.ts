@@ -9,6 +9,7 @@ import { decodeBlock } from '../../chain/codec/block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, later, setLog } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
+import { afterEntry, forgetRecords, setRecords } from '../records/series.ts'
 import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { leaveOnDisk } from './on-disk.ts'
@@ -78,6 +79,9 @@ export function interpret(
     case 'signature':
       keepSignature(step, { index, state: content.state })
       return
+    case 'records':
+      setRecords(step, afterEntry(step.state.records, index, content))
+      return
     default:
       unreachable(content)
   }
@@ -135,6 +139,7 @@ export function forgetExecuted(step: CurrentStep, height: Height, index: LogInde
 
 /** GU3: the entries above `after` were truncated. Removes from the state what they said. */
 export function forgetAfter(step: CurrentStep, after: LogIndex): void {
+  forgetRecords(step, after)
   const { bodies, acts, transferMarks, decided, executedAt, signatures } = step.state.log
   setLog(step, {
     acts: acts.filter((act) => act.index <= after),

@@ -5,6 +5,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { firstBlock } from '../../chain/state/first-block.ts'
 import { checkStoredBody } from '../../chain/state/stored-block.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
+import { setRecords } from '../records/series.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { logDecided } from './log-entries.ts'
 import { writeEntry } from './run-guard.ts'
@@ -61,4 +62,6 @@ export function keepRecovered(step: CurrentStep, token: Token): void {
 
 export function dropReleases(step: CurrentStep): void {
   setLog(step, { releases: [], heldTokens: new Map() })
+  // WL2: no program has read under the next mastership of this node.
+  setRecords(step, { writer: null, draft: null })
 }

@@ -12,9 +12,10 @@ import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
+import { adoptCopy, copyRecords, NOTHING_COPIED } from '../records/copying.ts'
 import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/binding-acts.ts'
 import { lastClean, marked } from '../recovery/ending.ts'
-import { expectTransfer, releaseSender } from '../recovery/recovery.ts'
+import { expectTransfer, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken, lowersHeight } from './interpret.ts'
 import { logBody, logDecided } from './log-entries.ts'
@@ -62,7 +63,9 @@ export function readOwnLog(step: CurrentStep): void {
 function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {
   const { recovery } = step.state
   if (recovery === null) return
-  const before = message.first ? { end: message.after, contents: [] } : recovery.incoming.get(from)
+  const before = message.first
+    ? { end: message.after, contents: [], records: NOTHING_COPIED }
+    : recovery.incoming.get(from)
   if (before === undefined || before.end.hash !== message.after.hash) return
   const incoming = extended(step, before, message)
   if (incoming === null) {
@@ -75,6 +78,8 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
     sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
     return
   }
+  // Compaction may now remove the drafts of other senders.
+  if (adoptCopy(step, incoming.records)) restartTransfers(step)
   // The arbiter has not found this log short, because its node had not reported. So it must not count as read.
   const isOld =
     clean.syncSet.includes(from) &&
@@ -87,7 +92,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
 /** Null when the entries do not continue the log, or are too many or unreadable. */
 function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
   let contents = [...before.contents]
-  let end = before.end
+  let { end, records } = before
   for (const entry of entries) {
     if (entry.index !== end.index + 1 || entry.previous !== end.hash) return null
     end = { index: entry.index, hash: entry.hash }
@@ -96,8 +101,9 @@ function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogT
     // The sender took over a log in an earlier recovery, which replaced its acts.
     if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
     if (isOfUse(step, content.value)) contents.push(content.value)
+    if (content.value.kind === 'records') records = copyRecords(step, records, entry.index, content.value)
   }
-  return contents.length <= LIMITS.transferEntries ? { ...before, end, contents } : null
+  return contents.length <= LIMITS.transferEntries ? { end, contents, records } : null
 }
 
 function isOfUse(step: CurrentStep, content: EntryContent): boolean {

@@ -68,7 +68,8 @@ function refuse(step: CurrentStep, request: number, why: string): void {
  */
 export function loseSignatures(step: CurrentStep): void {
   const state = afterLoss(signStateOf(step.state))
-  if (step.state.config.signs === true) writeEntry(step, { kind: 'signature', state }, null)
+  const { signs, keepsRecords } = step.state.config
+  if (signs === true && keepsRecords !== true) writeEntry(step, { kind: 'signature', state }, null)
 }
 
 /**

@@ -10,6 +10,7 @@ import type { Span } from '../../chain/retention/inventory.ts'
 import type { Block, CommitCertificate } from '../../chain/types.ts'
 import type { BlockFacts } from '../facts.ts'
 import type { UnsignedAct } from '../io.ts'
+import type { CopiedRecords } from '../records/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
 export interface TransferMark {
@@ -40,6 +41,7 @@ export interface LoggedSignature {
 export interface IncomingTransfer {
   readonly end: LogPosition
   readonly contents: readonly EntryContent[]
+  readonly records: CopiedRecords
 }
 
 /** SP1: a node that may go on without a silent one asks the other masters whether they are in reach. */
@@ -104,6 +106,8 @@ export interface Release {
     | { readonly kind: 'legacy'; readonly from: NodeId }
     /** SG1: the answer to an engine's request, to be signed with this date. */
     | { readonly kind: 'signature'; readonly request: number; readonly date: Uint8Array }
+    /** WL1: the answer to an engine's read or append. */
+    | { readonly kind: 'records'; readonly request: number; readonly series: LogIndex; readonly total: number }
 }
 
 /** GU5: a running catch-up by blocks. */

@@ -25,6 +25,8 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
   const log = witnessedLog(state, now)
   const missing = missingLogs(state)
   if (log !== null && missing.length === 0) return { kind: 'log', from: log.from }
+  // WL4: no block of Baton's own chain outdates the records of an engine.
+  if (config.keepsRecords === true) return null
   const tip = tipHeight(state)
   const { horizon, heldHeight, stillSince } = recovery
   if (horizon !== null && tip > horizon && heldHeight > horizon && isFenced(recovery))
@@ -94,9 +96,10 @@ export function mayFallBack(state: NodeState): boolean {
 
 /**
  * Whether nothing could show that the logs at hand are behind. Other members can, by the votes that they hold. Without them, the arbiter must have heard
- * one of these logs to its end. The votes of a signer do not depend on this recovery (SG10).
+ * one of these logs to its end. The votes of a signer do not depend on this recovery (SG10). Nobody else has the records of an engine (WL4).
  */
 export function lacksEvidence(state: NodeState): boolean {
+  if (state.config.keepsRecords === true) return true
   const mark = lastClean(state)
   if (mark === null || mark.needsAll || hasWitnesses(state)) return mark?.needsAll === true
   const isHeard = ({ from }: TransferMark) => mark.syncSet.includes(from) && !mark.unheard?.includes(from)

@@ -200,3 +200,9 @@ export function expectTransfer(step: CurrentStep, from: NodeId, incoming: Incomi
   else left.set(from, incoming)
   setRecovery(step, { ...recovery, incoming: left })
 }
+
+/** Each sender begins again when it has had no answer. */
+export function restartTransfers(step: CurrentStep): void {
+  const { recovery } = step.state
+  if (recovery !== null) setRecovery(step, { ...recovery, incoming: new Map() })
+}

@@ -1,4 +1,4 @@
-/** The hosts of a validator's cluster as an operator types them, and the ports that follow from each. */
+/** The hosts of an engine's cluster as an operator types them, and the ports that follow from each. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import { type NewNode, PORT_OF } from '../../daemon/engines/cometbft/new-home.ts'
