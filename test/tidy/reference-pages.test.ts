@@ -1,4 +1,4 @@
-/** After a change of a help text, an alert or an error, `UPDATE_MANUAL=1 npm run test:tidy` writes the pages anew. */
+/** After a change of a help text, an alert, an error or a metric, `UPDATE_MANUAL=1 npm run test:tidy` writes the pages anew. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ERROR_CODES } from '@baton/shared/base/errors'
@@ -8,8 +8,15 @@ import { expect, test } from 'vitest'
 import { RULES_FILE, withGeneralRules } from '../monitoring/general-rules.ts'
 import { wholeProgram } from './commands.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
-import { alertSections, caseSection, commandSections, errorSections, routeSection } from './reference-pages.ts'
-import { ROOT } from './source-files.ts'
+import {
+  alertSections,
+  caseSection,
+  commandSections,
+  errorSections,
+  metricSections,
+  routeSection,
+} from './reference-pages.ts'
+import { ROOT, sourceFiles } from './source-files.ts'
 
 const UPDATE = 'UPDATE_MANUAL=1 npm run test:tidy'
 const MARK = `<!-- The rest of this page is made from the code: ${UPDATE} -->`
@@ -54,6 +61,15 @@ test('docs/reference/alerts.md has every alert, as the table describes it', () =
 
 test('docs/reference/api.md has every route, as the OpenAPI document describes it', () => {
   expectPageToEndWith('docs/reference/api.md', routeSection())
+})
+
+test('docs/reference/metrics.md has every metric that the product names, and no other', () => {
+  const sections = metricSections()
+  const named = ['shared/src', 'node-runtime/src', 'worker/src']
+    .flatMap((folder) => sourceFiles(folder, /\.ts$/))
+    .flatMap(({ text }) => text.match(/(?<=')baton_\w+(?=')|(?<=^ +)baton_\w+(?=:)/gm) ?? [])
+  expect(new Set(firstColumnOf(sections))).toEqual(new Set(named))
+  expectPageToEndWith('docs/reference/metrics.md', sections)
 })
 
 test('docs/reference/configuration.md has the sample with all settings', () => {

@@ -1,13 +1,18 @@
-/** The parts of the manual that are made from the code: all commands, alerts, error codes, routes and cases of the demo. */
+/** The parts of the manual that are made from the code: all commands, alerts, error codes, routes, metrics and cases of the demo. */
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/base/errors'
 import { ALERTS, type AlertRow } from '@baton/shared/insight/alerts'
 import type { CommandUnknownOpts as Command } from 'commander'
 import { z } from 'zod'
 import { ANSWERS } from '../../node-runtime/src/api/openapi/answers.ts'
 import { ROUTES, type Route, type RouteName } from '../../node-runtime/src/api/route-table.ts'
+import { METRICS } from '../../node-runtime/src/platform/metrics/table.ts'
 import { EXIT_STATUS } from '../../node-runtime/src/platform/program/exit-status.ts'
 import { EXPLANATIONS } from '../../node-runtime/src/platform/program/explain-error.ts'
 import { CASES } from '../../node-runtime/src/trial/demo/cases/index.ts'
+import { clusterSamples } from '../../worker/src/metrics/cluster-metrics.ts'
+import type { MetricSamples } from '../../worker/src/metrics/prometheus-text.ts'
+import { Usage, usageSamples } from '../../worker/src/metrics/usage.ts'
+import { sourceFiles } from './source-files.ts'
 
 const ERROR_HEADINGS: Readonly<Record<ErrorOwner, string>> = {
   config: 'Configuration of this host',
@@ -27,7 +32,7 @@ const ALERT_COLUMNS = `## All alerts
 - **/health** is the status with which a node answers while it has this problem. With 200, the problem is listed as a warning. "master" means 503 on the
   master, and 200 on other nodes. Where the column is empty, only the control plane raises the alert.
 - **Prometheus** says whether it counts towards a [page](#pages), or only warns. Where the column is empty, the alert has no gauge.
-- **home** says whether a master with this problem still [goes home](../operate/operating.md#masters-go-home).`
+- **failback** says whether a master with this problem still [fails back](../operate/operating.md#masters-go-home).`
 
 export function alertSections(): string {
   const status = { unhealthy: '503', 'unhealthy-master': 'master', warning: '200' }
@@ -44,7 +49,7 @@ export function alertSections(): string {
     linked(row.remedy),
     ...cells(row),
   ])
-  return `${ALERT_COLUMNS}\n\n${table(['code', 'meaning', 'what to do', '/health', 'Prometheus', 'home'], rows.sort())}`
+  return `${ALERT_COLUMNS}\n\n${table(['code', 'meaning', 'what to do', '/health', 'Prometheus', 'failback'], rows.sort())}`
 }
 
 export function errorSections(): string {
@@ -79,6 +84,68 @@ export function routeSection(): string {
     return [`\`${name}\``, summary, parameters.join('<br>'), answered.join('')]
   })
   return `## All routes\n\n${table(['route', 'purpose', 'takes', 'the answer includes'], rows)}`
+}
+
+interface MetricRow {
+  readonly name: string
+  readonly type: string
+  readonly labels: readonly string[]
+  readonly help: string
+}
+
+export function metricSections(): string {
+  const section = (heading: string, metrics: readonly MetricRow[]) => {
+    const rows = metrics.map(({ name, type, labels, help }) => [
+      `\`${name}\``,
+      type,
+      labels.map((label) => `\`${label}\``).join(', '),
+      prose(help.replace(/\.$/, '')),
+    ])
+    return `## ${heading}\n\n${table(['metric', 'type', 'labels', 'meaning'], rows.sort())}`
+  }
+  const ofNodes = Object.entries(METRICS).map(([name, metric]) => ({ name, ...metric }))
+  return [
+    section('Metrics of a node', ofNodes),
+    section('Metrics of a cluster', clusterMetrics().map(withLabels)),
+    section('Usage of the control plane', usageSamples(new Usage().counts).map(withLabels)),
+    section('Metrics of a relay', relayMetrics()),
+  ].join('\n\n')
+}
+
+/** The control plane declares no labels, so they are read from the samples of a cluster in which every metric has one. */
+function clusterMetrics(): readonly MetricSamples[] {
+  const node = 'c1-n1'
+  const status = {
+    state: { generation: 1, epoch: 1, version: 1, master: node, syncSet: [], orders: [], bars: [] },
+    heard: [],
+  }
+  const explanation = {
+    masterHeardMs: 0,
+    errors: [{ node, from: 'standby', counts: { behind: 1 }, score: 1, threshold: 3 }],
+    failures: [{ node, times: 1 }],
+    voting: { state: 'votes' },
+    engines: [{ node, chain: { height: 1, signed: 1, missed: 0, evidence: 0, standing: 'in' } }],
+    alerts: [{ code: 'no-failover' }],
+  }
+  return clusterSamples(status as never, explanation as never)
+}
+
+/** @throws Error when the metric has no sample, so that its labels are unknown */
+function withLabels({ samples: [sample], ...metric }: MetricSamples): MetricRow {
+  if (sample === undefined) throw new Error(`${metric.name} has no sample: add what it reads to clusterMetrics()`)
+  return { ...metric, labels: Object.keys(sample.labels ?? {}) }
+}
+
+/** A relay keeps its metrics in private fields, so they are read from its source. */
+function relayMetrics(): MetricRow[] {
+  return sourceFiles('node-runtime/src/daemon/links/relay/server', /monitor\.ts$/)
+    .flatMap(({ text }) => [...text.matchAll(/#(gauge|counter)\(\s*'(\w+)',\s*'([^']+)'([^)]*)\)/g)])
+    .map(([, type, name, help, labels]) => ({
+      name: name!,
+      type: type!,
+      help: help!,
+      labels: labels!.match(/\w+/g) ?? [],
+    }))
 }
 
 export function caseSection(): string {
