@@ -124,6 +124,7 @@ export const COPIED = [
   'docs',
   'shared/AUDITING.md',
   'shared/RULES.md',
+  'shared/formats',
 ]
 
 function copyManual(): void {

@@ -96,11 +96,16 @@ describe('the package', () => {
 
   it('contains every page and file that one of its pages links to', () => {
     const installed = join(folder, 'prefix/lib/node_modules/@baton/node')
-    const targets = globSync(['*.md', '{docs,shared}/**/*.md'], { cwd: installed })
+    const targets = globSync(['*.md', '{docs,java,samples,shared}/**/*.md'], { cwd: installed })
       .flatMap((path) => linksOf({ path, text: readFileSync(join(installed, path), 'utf8') }))
       .map(({ target }) => target)
     expect(targets).toEqual(
-      expect.arrayContaining(['CHANGELOG.md', 'docs/operate/console.png', 'samples/reference.toml']),
+      expect.arrayContaining([
+        'CHANGELOG.md',
+        'docs/operate/console.png',
+        'samples/reference.toml',
+        'shared/formats/signing-vectors.json',
+      ]),
     )
     expect(targets.filter((target) => target.startsWith('../') || !existsSync(join(installed, target)))).toEqual([])
   })

@@ -4,7 +4,9 @@ import { type SourceFile, sourceFiles } from './source-files.ts'
 
 export const DOCUMENTS = sourceFiles('.', /\.md$/)
 /** The pages for users: what they tell to type must work. */
-export const MANUAL = DOCUMENTS.filter(({ path }) => /^(?:docs\/(?!samples\/).+|(?:shared\/)?[\w-]+)\.md$/.test(path))
+export const MANUAL = DOCUMENTS.filter(({ path }) =>
+  /^(?:docs\/(?!samples\/).+|(?:shared\/(?:formats\/)?)?[\w-]+)\.md$/.test(path),
+)
 
 /** @throws Error when there is no such page */
 export function page(path: string): SourceFile {

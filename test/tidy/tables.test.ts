@@ -45,10 +45,13 @@ describe('docs/reference/configuration.md', () => {
   })
 })
 
-test.each(['docs/ledger/ledger.md', 'docs/formats/signing.md'])('%s names every action of the ledger', (path) => {
-  const { text } = page(path)
-  expect(Object.keys(OWNED_ACTIONS).filter((kind) => !new RegExp(`[\`"]${kind}[\`"]`).test(text))).toEqual([])
-})
+test.each(['docs/ledger/ledger.md', 'shared/formats/ledger-actions.md', 'shared/formats/signing.md'])(
+  '%s names every action of the ledger',
+  (path) => {
+    const { text } = page(path)
+    expect(Object.keys(OWNED_ACTIONS).filter((kind) => !new RegExp(`[\`"]${kind}[\`"]`).test(text))).toEqual([])
+  },
+)
 
 describe('docs/reference/api.md', () => {
   const { text } = page('docs/reference/api.md')

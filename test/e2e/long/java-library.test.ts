@@ -14,8 +14,8 @@ import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { encodeOwnedAction, readOwnedAction } from '@baton/shared/core/chain/codec/owned-action'
 import { createParser } from 'eventsource-parser'
 import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import signing from '../../../docs/formats/signing-vectors.json' with { type: 'json' }
 import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
+import signing from '../../../shared/formats/signing-vectors.json' with { type: 'json' }
 import { seedOr } from '../../checks/seed.ts'
 import { balancerOf } from '../../support/connections/balancer.ts'
 import { makeAuthority } from '../../support/connections/x509.ts'

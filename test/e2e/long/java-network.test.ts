@@ -231,7 +231,7 @@ test('[MB6, API31] after a member has joined and a founder has left, Java and Py
     'python',
     network.files.genesisFile,
   ]
-  expect(await run(ROOT, 'python3', '-B', 'docs/samples/languages/pay.py', ...words)).toMatch(
+  expect(await run(ROOT, 'python3', '-B', 'node-runtime/samples/languages/pay.py', ...words)).toMatch(
     /^paid in .*, proven from genesis\n$/,
   )
 })

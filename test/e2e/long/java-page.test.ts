@@ -15,7 +15,8 @@ import { blocksOf, page } from '../../tidy/markdown.ts'
 import type { Json } from '../../unit/client/proving-node.ts'
 
 const { text } = page('docs/ledger/java.md')
-const [install, balance, spring] = blocksOf(text, 'sh') as [string, string, string]
+const [install, balance] = blocksOf(text, 'sh') as [string, string]
+const [spring] = blocksOf(page('node-runtime/samples/spring-boot/README.md').text, 'sh') as [string]
 const folder = mkdtempSync(join(tmpdir(), 'baton-java-'))
 const [payer, payee] = [await generateKeyPair(), await generateKeyPair()]
 const ASSET = 'c1/eur'

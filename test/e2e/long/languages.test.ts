@@ -1,4 +1,4 @@
-/** The programs of docs/samples/languages pay once, although their master fails while it has their payment. */
+/** The programs of node-runtime/samples/languages pay once, although their master fails while it has their payment. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -10,13 +10,13 @@ import { formatAccount } from '@baton/shared/base/codec/account'
 import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { isChangeNotice } from '@baton/shared/trust/change-notice'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import vectors from '../../../docs/formats/signing-vectors.json' with { type: 'json' }
 import { loadKey } from '../../../node-runtime/src/setup/identity/load-key.ts'
+import vectors from '../../../shared/formats/signing-vectors.json' with { type: 'json' }
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { run } from '../../support/java/maven.ts'
 import { readVectors, type Vector } from '../../support/proof-vectors/vector-file.ts'
 
-const FOLDER = join(import.meta.dirname, '../../../docs/samples/languages')
+const FOLDER = join(import.meta.dirname, '../../../node-runtime/samples/languages')
 const ASSET = 'c1/eur'
 /** Above 32 bits. */
 const AMOUNT = 5_000_000_000

@@ -1,5 +1,5 @@
 /**
- * Types every command of `docs/samples` as printed, in the network that its first page makes. A comment behind a command says what it shows, or with
+ * Types every command of the samples as printed, in the network that their index makes. A comment behind a command says what it shows, or with
  * which code it is refused.
  */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { batonScript } from '../../../node-runtime/src/platform/program/entry.ts'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
-import { DOCUMENTS } from '../../tidy/markdown.ts'
+import { DOCUMENTS, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const FOUR_MASTERS = /( master .*\s+.*){4}/
@@ -18,7 +18,7 @@ const at = (...path: string[]) => join(reader.folder, ...path)
 beforeAll(async () => {
   const program = `exec "${process.execPath}" "${batonScript()}" "$@"`
   writeFileSync(at('baton'), `#!/bin/sh\n${program}\n`, { mode: 0o755 })
-  cpSync(join(ROOT, 'docs'), at('docs'), { recursive: true })
+  cpSync(join(ROOT, 'node-runtime/samples'), at('node-runtime/samples'), { recursive: true })
   await reader.start({
     PATH: [reader.folder, process.env.PATH].join(delimiter),
   })
@@ -72,8 +72,8 @@ function isIn(file: Buffer, text: string): boolean {
   return [text, bytes.toString('hex'), ...(text.length > 11 ? encoded : [])].some((form) => file.includes(form))
 }
 
-test('receivables.md: an invoice is sold against payment, and only once', async () => {
-  await reader.follow('docs/samples/receivables.md', [
+test('receivables: an invoice is sold against payment, and only once', async () => {
+  await reader.follow('node-runtime/samples/receivables/README.md', [
     signedBy('receivables', 'lindner'),
     ...proposal('purchase.json', ['echo']),
   ])
@@ -95,19 +95,21 @@ test('[SE4] sealed-records.md: no file of any member has a sealed text of the pa
   for (const text of ['Hamburg site', 'Maison Orvault', 'Lindner Warenhaus']) expect(having(text)).toEqual([])
 })
 
-test('fund.md: an order needs two of three signatures, and is settled with its payment and delivery', async () => {
-  await reader.follow('docs/samples/fund.md', [
+test('fund: an order needs two of three signatures, and is settled with its payment and delivery', async () => {
+  await reader.follow('node-runtime/samples/fund/README.md', [
     ...proposal('subscription.json', ['echo']),
     ...proposal('order.json', ['baton query proposal', 'echo', 'echo', 'echo']),
   ])
 })
 
-test('contracts.md: three keys sign the same text, which nobody can change afterwards', async () => {
-  await reader.follow('docs/samples/contracts.md', [signedBy('contracts', 'yamabuki', 'krause', 'nowak')])
+test('contracts: three keys sign the same text, which nobody can change afterwards', async () => {
+  await reader.follow('node-runtime/samples/contracts/README.md', [
+    signedBy('contracts', 'yamabuki', 'krause', 'nowak'),
+  ])
 })
 
-test('confirmations.md: only the bank answers, and everybody sees which answer is missing', async () => {
-  await reader.follow('docs/samples/confirmations.md', [signedBy('confirmations', 'oderblick')])
+test('confirmations: only the bank answers, and everybody sees which answer is missing', async () => {
+  await reader.follow('node-runtime/samples/confirmations/README.md', [signedBy('confirmations', 'oderblick')])
   expect(exported('confirmations/confirmations.csv', 'key', 'version')).toEqual([
     'confirmation/casamar/PA-2026-0312 1',
     'confirmation/havelbank/PA-2026-0311 1',
@@ -115,8 +117,8 @@ test('confirmations.md: only the bank answers, and everybody sees which answer i
   ])
 })
 
-test('languages.md: Java pays, and Python finds that payment', async () => {
-  await reader.follow('docs/samples/languages.md')
+test('languages: Java pays, and Python finds that payment', async () => {
+  await reader.follow('node-runtime/samples/languages/README.md')
 })
 
 test('accounts.md: a stolen key is frozen, and its client goes on with a new key', async () => {
@@ -124,9 +126,10 @@ test('accounts.md: a stolen key is frozen, and its client goes on with a new key
 })
 
 test('every page was followed', () => {
-  const pages = DOCUMENTS.map(({ path }) => path).filter(
-    (path) =>
-      path.startsWith('docs/samples/') || ['docs/ledger/accounts.md', 'docs/ledger/sealed-records.md'].includes(path),
+  // `java-page.test.ts` runs the Spring Boot sample.
+  const samples = DOCUMENTS.filter(
+    ({ path, text }) => /^(docs|node-runtime)\/samples\/(?!spring-boot\/)/.test(path) && shellBlocksOf(text).length > 0,
   )
+  const pages = [...samples.map(({ path }) => path), 'docs/ledger/accounts.md', 'docs/ledger/sealed-records.md']
   expect([...reader.read].sort()).toEqual(pages.sort())
 })

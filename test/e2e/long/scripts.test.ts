@@ -106,7 +106,7 @@ describe('etcd.sh', () => {
 
 test.each(['baton*', 'grep*', 'sed*', 'mv*'])('keys.sh fails with %s, and changes no sample', async (step) => {
   const samples = mkdtempSync(join(folder, 'samples-'))
-  cpSync(join(ROOT, 'docs/samples/keys.sh'), join(samples, 'keys.sh'))
+  cpSync(join(ROOT, 'node-runtime/samples/keys.sh'), join(samples, 'keys.sh'))
   writeFileSync(join(samples, 'sample'), '<alice>\n')
   await hidesNoFailure(join(samples, 'keys.sh'), 'alice', [step])
   expect(readFileSync(join(samples, 'sample'), 'utf8')).toBe('<alice>\n')

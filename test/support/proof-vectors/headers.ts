@@ -1,4 +1,4 @@
-/** Vectors for headers: each false one breaks one rule of docs/formats/proofs.md, and is otherwise signed rightly. */
+/** Vectors for headers: each false one breaks one rule of shared/formats/proofs.md, and is otherwise signed rightly. */
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'

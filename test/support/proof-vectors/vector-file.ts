@@ -1,8 +1,8 @@
-/** The form of docs/formats/proof-vectors.json, which docs/formats/proofs.md describes. */
+/** The form of shared/formats/proof-vectors.json, which shared/formats/proofs.md describes. */
 import { readFileSync } from 'node:fs'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 
-export const VECTOR_FILE = new URL('../../../docs/formats/proof-vectors.json', import.meta.url)
+export const VECTOR_FILE = new URL('../../../shared/formats/proof-vectors.json', import.meta.url)
 /** Longer than a hash. */
 const SHARED_CHARACTERS = 100
 

@@ -1,4 +1,4 @@
-/** Writes `docs/formats/sealed-vectors.json`: `node test/support/samples/sealed-vectors.ts`. Sealing is random, so each run gives other values. */
+/** Writes `shared/formats/sealed-vectors.json`: `node test/support/samples/sealed-vectors.ts`. Sealing is random, so each run gives other values. */
 import { createPrivateKey } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { formatAccount } from '@baton/shared/base/codec/account'
@@ -105,5 +105,5 @@ const repeat = {
   ...{ salt, digest: envelopeIn(sealed)!.digest, once },
 }
 
-const file = new URL('../../../docs/formats/sealed-vectors.json', import.meta.url)
+const file = new URL('../../../shared/formats/sealed-vectors.json', import.meta.url)
 writeFileSync(file, `${JSON.stringify({ readingKeys, values, published, repeat }, null, 2)}\n`)

@@ -1,4 +1,4 @@
-/** Makes docs/formats/proof-vectors.json from the answers of a real API. After an intended change, `UPDATE_GOLDEN=1` writes the file. */
+/** Makes shared/formats/proof-vectors.json from the answers of a real API. After an intended change, `UPDATE_GOLDEN=1` writes the file. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
@@ -172,7 +172,7 @@ async function chainVectors(): Promise<Vector[]> {
   ]
 }
 
-test('[API31] docs/formats/proof-vectors.json has what this program makes', async () => {
+test('[API31] shared/formats/proof-vectors.json has what this program makes', async () => {
   const networks = Object.entries({ ...HEADER_NETWORKS, ledger: node.genesis, grown: grown.genesis })
   const text = writeVectors({
     signatures: ed25519.signatures.map(({ name, key, message, signature, valid }) => ({

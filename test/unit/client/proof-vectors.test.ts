@@ -1,4 +1,4 @@
-/** The TypeScript library passes docs/formats/proof-vectors.json, as the Java library does. `making-vectors.test.ts` makes the file. */
+/** The TypeScript library passes shared/formats/proof-vectors.json, as the Java library does. `making-vectors.test.ts` makes the file. */
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { BatonError } from '@baton/shared/base/errors'

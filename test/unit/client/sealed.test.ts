@@ -9,12 +9,12 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { generalDecrypt } from 'jose'
 import { expect, test } from 'vitest'
-import vectors from '../../../docs/formats/sealed-vectors.json' with { type: 'json' }
 import * as baton from '../../../node-runtime/src/client/index.ts'
 import { withReference } from '../../../node-runtime/src/client/references.ts'
 import { envelopeIn, freshSalt, open, seal, sealedBytes } from '../../../node-runtime/src/client/sealed/envelope.ts'
 import { readingKeyIn } from '../../../node-runtime/src/client/sealed/readers.ts'
 import { repeatableSalt } from '../../../node-runtime/src/client/sealed/seal-actions.ts'
+import vectors from '../../../shared/formats/sealed-vectors.json' with { type: 'json' }
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
 import { datedNode, HEIR, type Json, SELLER } from './proving-node.ts'
 

@@ -1,4 +1,4 @@
-/** docs/formats/signing.md and its vectors, held against the product. The encoder here knows only what the tables of that page say. */
+/** shared/formats/signing.md and its vectors, held against the product. The encoder here knows only what the tables of that page say. */
 import { createHash, createPrivateKey, sign } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
@@ -24,9 +24,9 @@ interface Vectors {
   }[]
 }
 const { keys, transactions }: Vectors = JSON.parse(
-  readFileSync(new URL('../../../docs/formats/signing-vectors.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../shared/formats/signing-vectors.json', import.meta.url), 'utf8'),
 )
-const { text } = page('docs/formats/signing.md')
+const { text } = page('shared/formats/signing.md')
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 
 /** The items of each kind of action. */

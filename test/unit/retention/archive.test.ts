@@ -35,7 +35,7 @@ test('[AR2] a file of format 1 stays readable, and no receipt in it can be repla
   const opened = await openArchive(file, await signedGenesis(3))
   expect(await verifyArchive(opened, () => {})).toMatchObject({ blocks: 4, transactions: 2, damaged: [] })
 
-  // As docs/formats/archive-format.md says.
+  // As shared/formats/archive-format.md says.
   const bytes = readFileSync(file)
   const head = JSON.parse(gunzipSync(bytes.subarray(-36 - bytes.readUInt32BE(bytes.length - 36), -36)).toString())
   const page = accepted(decodeArchivePage(new Uint8Array(gunzipSync(bytes.subarray(16, 16 + head.pages[0][1])))))

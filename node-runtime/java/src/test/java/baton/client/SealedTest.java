@@ -21,7 +21,7 @@ class SealedTest {
 
   @BeforeAll
   static void read() throws IOException {
-    vectors = Json.parse(Files.readAllBytes(Path.of("../../docs/formats/sealed-vectors.json")));
+    vectors = Json.parse(Files.readAllBytes(Path.of("../../shared/formats/sealed-vectors.json")));
     keys = vectors.get("readingKeys").list(10, jwk -> new ReadingKey(KeyFiles.pairOf("X25519", jwk.get("d").bytes())));
   }
 

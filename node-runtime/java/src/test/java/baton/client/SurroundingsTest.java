@@ -55,7 +55,7 @@ class SurroundingsTest {
         }
       }
     });
-    Value vectors = Json.parse(Files.readAllBytes(Path.of("../../docs/formats/proof-vectors.json")));
+    Value vectors = Json.parse(Files.readAllBytes(Path.of("../../shared/formats/proof-vectors.json")));
     var network = (Map<?, ?>) ((Map<?, ?>) vectors.get("networks").plain()).values().iterator().next();
     return BatonClient.builder(Genesis.parse(Shown.json(network.get("genesis")))).nodes(address).retryFor(Duration.ZERO).attemptTimeout(Duration.ofMinutes(1));
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /** The vectors of the manual's pages on proofs and on signing. */
 class VectorsTest {
-  private static final Path DOCS = Path.of("../../docs/formats");
+  private static final Path DOCS = Path.of("../../shared/formats");
   private static Value vectors;
 
   @BeforeAll

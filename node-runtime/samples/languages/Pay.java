@@ -1,4 +1,4 @@
-// Pays once, however often it is run. Needs only Java 25. docs/formats/signing.md specifies the bytes.
+// Pays once, however often it is run. Needs only Java 25. shared/formats/signing.md specifies the bytes.
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import module java.base;

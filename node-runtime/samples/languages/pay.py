@@ -1,6 +1,6 @@
 """Pays once, however often it is run: python3 pay.py NODE,NODE,... KEY-FILE ACCOUNT AMOUNT ASSET REFERENCE [GENESIS-FILE]
 
-With genesis, it proves the receipt. Needs Python 3.15, the package cryptography, and proof.py. docs/formats/signing.md specifies the bytes.
+With genesis, it proves the receipt. Needs Python 3.15, the package cryptography, and proof.py. shared/formats/signing.md specifies the bytes.
 """
 import hashlib
 import http.client

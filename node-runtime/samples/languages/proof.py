@@ -1,4 +1,4 @@
-"""Proves the receipt of a transaction from genesis, by docs/formats/proofs.md. Follows the changes of the members.
+"""Proves the receipt of a transaction from genesis, by shared/formats/proofs.md. Follows the changes of the members.
 
 It reads no notices of owners and no continuations. So it refuses what a new key of an owner, an arbiter node or the authority has signed, and does not
 know that a key was retired or a block given up. The libraries for Java and TypeScript do.
