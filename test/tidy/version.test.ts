@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
 import { VERSION as WORKER_VERSION } from '../../worker/src/version.ts'
 import { RELEASES } from '../support/released/releases.ts'
-import { codeSpansOf, DOCUMENTS, page, shellBlocksOf } from './markdown.ts'
+import { codeSpansOf, DOCUMENTS, page, sectionOf, shellBlocksOf } from './markdown.ts'
 import { sourceFiles } from './source-files.ts'
 
 /** The manifest of the published package. */
@@ -58,10 +58,13 @@ test('the changelog has this version and every released one, the newest first', 
   expect(page('CHANGELOG.md').text.match(/(?<=^## ).+/gm)).toEqual(versions)
 })
 
-test('the page on upgrades has the steps from each version to the next', () => {
-  const text = page('docs/upgrade/upgrades.md').text + page('docs/upgrade/older-versions.md').text
-  for (const [at, { version }] of RELEASES.entries()) {
-    expect(text).toContain(`## From ${version} to ${RELEASES[at + 1]?.version ?? VERSION}\n`)
+test('the page on upgrades has the steps from the last release to this version', () => {
+  expect(page('docs/upgrade/upgrades.md').text).toContain(`## From ${RELEASES.at(-1)!.version} to ${VERSION}\n`)
+})
+
+test('each version in the changelog begins with the action that it needs', () => {
+  for (const version of [...RELEASES.map(({ version }) => version), VERSION]) {
+    expect(sectionOf(page('CHANGELOG.md').text, version).match(/^### .+/m)?.[0], version).toBe('### Action needed')
   }
 })
 
