@@ -280,10 +280,11 @@ test('console.md starts the console with the token of that operator', async () =
   ])
 })
 
-test('access.md makes the context of a program', async () => {
+test('access.md makes the context of a program, and a token for the API', async () => {
   await reader.follow('docs/network/access.md', [
     { command: 'baton operator create', before: () => copyFileSync(at('trade/owners/c1.key.pem'), at('owner.json')) },
     { command: 'BATON_CONTEXT', shows: /^block +\d+/m },
+    ...['openssl', 'echo', 'chmod'].map((command) => ({ command, at: 'hosts/c1-n1' })),
   ])
 })
 
@@ -299,9 +300,7 @@ test('upgrades.md renews the control plane and restarts a node', async () => {
   await reader.follow('docs/upgrade/upgrades.md', [{ command: 'systemctl restart', at: 'hosts/c1-n1' }])
 })
 
-test('security.md makes a token for the API, which a node then accepts', async () => {
-  const onHost = ['openssl', 'echo', 'chmod'].map((command) => ({ command, at: 'hosts/c1-n1' }))
-  await reader.follow('docs/reference/security.md', onHost)
+test('a node accepts the token that access.md has made', async () => {
   const latest =
     'BATON_CONTEXT= BATON_API_CA=hosts/c1-n1/data/api-ca.pem baton block latest --url https://c1-n1.x.example.org:7101'
   await reader.shown(`BATON_API_TOKEN_FILE=hosts/c1-n1/app.token ${latest}`, /^block +\d+/m)
