@@ -45,7 +45,7 @@ function isOfClients(code: string): boolean {
 
 const action = named(
   'Action',
-  z.looseObject({ kind: text }).describe('The other fields depend on `kind`. docs/formats/signing.md lists them.'),
+  z.looseObject({ kind: text }).describe('The other fields depend on `kind`. shared/formats/signing.md lists them.'),
 )
 const transaction = named(
   'Transaction',

@@ -32,7 +32,7 @@ export function openApiDocument(): object {
       title: 'Baton node',
       version: VERSION,
       description:
-        'The HTTP API of a node. docs/formats/signing.md of the manual says how to make the bytes of a transaction.',
+        'The HTTP API of a node. shared/formats/signing.md in the package says how to make the bytes of a transaction.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     paths,

@@ -20,7 +20,7 @@ const KINDS = {
   notFound: { code: 'NOT_FOUND', remedy: 'check the DID and the genesis' },
   invalidDidDocument: {
     code: 'NOT_FOUND',
-    remedy: 'tell its controller: see docs/formats/did-method.md',
+    remedy: 'tell its controller: see shared/formats/did-method.md',
   },
 } as const
 

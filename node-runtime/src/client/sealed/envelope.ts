@@ -1,4 +1,4 @@
-/** SE2, SE3: the value of a sealed record. It is a JWE in general JSON serialization, as `docs/formats/sealed-format.md` specifies. */
+/** SE2, SE3: the value of a sealed record. It is a JWE in general JSON serialization, as `shared/formats/sealed-format.md` specifies. */
 
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8, utf8Length } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'

@@ -1,4 +1,4 @@
-/** AR2: the bytes of an archive file, as docs/formats/archive-format.md describes them. */
+/** AR2: the bytes of an archive file, as shared/formats/archive-format.md describes them. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import * as id from '@baton/shared/base/id-schemas'
