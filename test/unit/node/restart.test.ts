@@ -56,12 +56,12 @@ test('[RG2] each input leads each phase only to the phase in the table', () => {
     copying: { kind: 'copying', token },
     reading: { kind: 'reading', toldAt },
     checking: { kind: 'checking', witnesses: noWitnesses(toldAt), toldAt },
-    executing: { kind: 'executing', height: 0 as Height, answered: new Set(), toldAt },
+    executing: { kind: 'executing', isWitnessed: true, height: 0 as Height, answered: new Set(), toldAt },
     current: { kind: 'current' },
   }
   const inputs: readonly RestartInput[] = [
     { kind: 'return', required: { ...world.host(N1).disk.required!, token } },
-    { kind: 'led' },
+    { kind: 'led', token: host.state.guard.token },
     { kind: 'deposed' },
     { kind: 'heartbeat', from: N1 },
     { kind: 'heartbeat', from: N3 },

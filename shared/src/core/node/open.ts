@@ -17,10 +17,10 @@ import { NO_FACTS } from './facts.ts'
 import { blankHeights } from './heights/types.ts'
 import { lowersHeight } from './log/interpret.ts'
 import { leaveOnDisk } from './log/on-disk.ts'
+import { afterEntry } from './log/records/series.ts'
+import { NO_RECORDS } from './log/records/types.ts'
 import { BLANK_LOG, type DecidedHeight, type LoggedSignature, type TransferMark } from './log/types.ts'
 import { BLANK_PEERS } from './peers/types.ts'
-import { afterEntry } from './records/series.ts'
-import { NO_RECORDS } from './records/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
 import { blankResults } from './results/types.ts'
 import type { CoreNodeConfig, NodeState } from './state.ts'
@@ -129,6 +129,7 @@ export function openNode(
       transferMarks,
       executedAt,
       signatures,
+      records,
       unverified,
       tokenHeights,
       required: stored.required,
@@ -138,7 +139,6 @@ export function openNode(
       recovered: stored.recovered,
       crossed: stored.crossed,
     },
-    records,
     restart: {
       phase: { kind: 'asking' },
       nodes: storedNodes(stored, config),

@@ -14,7 +14,6 @@ import type { HeightsState } from './heights/types.ts'
 import type { LogState } from './log/types.ts'
 import type { MastershipState } from './mastership/types.ts'
 import type { PeersState } from './peers/types.ts'
-import type { RecordsState } from './records/types.ts'
 import type { Recovery } from './recovery/types.ts'
 import type { RestartState } from './restart/types.ts'
 import type { ResultsState } from './results/types.ts'
@@ -54,7 +53,6 @@ export interface NodeState {
   /** Set while this node leads in recovery and must not vote (RC2). */
   readonly recovery: Recovery | null
   readonly log: LogState
-  readonly records: RecordsState
   readonly restart: RestartState
   readonly heights: HeightsState
   readonly mastership: MastershipState

@@ -5,7 +5,7 @@
 
 import { chmodSync, rmSync } from 'node:fs'
 import { messageOf } from '@baton/shared/base/errors'
-import { whyUnreadable } from '@baton/shared/core/node/records/writing'
+import { whyUnreadable } from '@baton/shared/core/node/log/records/writing'
 import type { Node } from '../../node.ts'
 import type { ChainEngine, EngineContext } from '../chain-engine.ts'
 import { Commands, type Ended, type Environment } from '../exec/command.ts'

@@ -5,8 +5,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
-import { PIECE_BYTES, readSeries } from '@baton/shared/core/node/records/series'
-import type { AppendPart, RecordsRefusal } from '@baton/shared/core/node/records/types'
+import { PIECE_BYTES, readSeries } from '@baton/shared/core/node/log/records/series'
+import type { AppendPart, RecordsRefusal } from '@baton/shared/core/node/log/records/types'
 import { Pending } from '../../../platform/pending.ts'
 import type { Node } from '../../node.ts'
 
@@ -90,7 +90,7 @@ export class RecordLog {
   async *#pieces({ series, upTo }: Held): AsyncIterable<Buffer> {
     for (let from = series; from <= upTo; await nextTurn()) {
       // A checkpoint or a copy has replaced the series while its reader was slow.
-      if (from <= this.#node.state().guard.base.index || this.#node.state().records.writer === null)
+      if (from <= this.#node.state().guard.base.index || this.#node.state().log.records.writer === null)
         throw refusalOf('fenced')
       const { pieces, next } = readSeries(this.#node.store, series, from, upTo)
       yield Buffer.concat(pieces)

@@ -25,10 +25,18 @@ export function awaited({ policy, role }: GuardState): readonly NodeId[] {
   return requiredNodes(policy.self, role.required).filter((node) => !role.shown.has(node))
 }
 
+/**
+ * If the whole required set has stale disks, another node may have the only copy of a held entry. Its log is read last: it may also continue this
+ * one with entries that were never held, and a required log that differs from those would then count as not shown.
+ */
+function mayShow(state: GuardState, { required }: ReturningRole, node: NodeId): boolean {
+  return requiredNodes(state.policy.self, required).includes(node) || awaited(state).length === 0
+}
+
 /** A follower says where its log ends. */
 export function hearLog(state: GuardState, from: NodeId, attach: Attach, context: GuardContext): GuardStep {
-  const { role, policy, base, last } = state
-  if (role.kind !== 'returning' || !requiredNodes(policy.self, role.required).includes(from)) return unchanged(state)
+  const { role, base, last } = state
+  if (role.kind !== 'returning' || !mayShow(state, role, from)) return unchanged(state)
   if (!sameToken(attach.token, state.token)) {
     const why = `${from} attaches at token ${formatToken(attach.token)}, this node holds ${formatToken(state.token)}`
     return unchanged(state, { code: 'PEER_UNEXPECTED', why })
@@ -47,7 +55,7 @@ export function hearLog(state: GuardState, from: NodeId, attach: Attach, context
 export function takeLog(state: GuardState, from: NodeId, message: LogShown, context: GuardContext): GuardStep {
   const { role } = state
   const isAsked = sameToken(message.token, state.token) && isHere(state, context.log, message.after)
-  if (role.kind !== 'returning' || !isAsked || !awaited(state).includes(from)) {
+  if (role.kind !== 'returning' || !isAsked || role.shown.has(from) || !mayShow(state, role, from)) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} shows a log that was not asked for` })
   }
   if (!isChain(message)) return unchanged(state, { code: 'PEER_MALFORMED', why: `the log of ${from} has a gap` })

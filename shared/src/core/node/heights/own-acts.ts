@@ -1,9 +1,9 @@
 /**
- * RC4, RG13: after an operator has ended a recovery, and after a restore, the log may lack acts that other members hold. So before each height, until a block names this cluster's
+ * RC4, RG13: after an operator has ended a recovery, after a restore, and after a power cut, the log may lack acts that other members hold. So before each height, until a block names this cluster's
  * master, it asks them, and writes those acts into its log.
  */
 
-import type { Height, Round } from '../../../base/ids.ts'
+import { type Height, type Round, sameToken } from '../../../base/ids.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import type { ActContent } from '../../chain/consensus/resume.ts'
 import { type CurrentStep, setHeights } from '../current-step.ts'
@@ -14,6 +14,7 @@ import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-ques
 import { namedToken } from '../peers/later-copies.ts'
 import { bindingActs, described } from '../recovery/binding-acts.ts'
 import { isOverruled } from '../recovery/ending.ts'
+import { type NodeState, tipHeight } from '../state.ts'
 import { isVoter } from '../voters.ts'
 
 /** False while the height must wait for answers. Without a quorum of them, it could not be decided anyway. */
@@ -22,7 +23,8 @@ export function adoptOwnActs(step: CurrentStep, height: Height): boolean {
   const known = state.heights.ownActs
   dropOwnActs(step)
   const isRestored = state.guard.token.generation > namedToken(state).generation
-  if (state.recovery !== null || !(isRestored || isOverruled(state)) || !isVoter(state)) return true
+  const mayLackActs = isRestored || isOverruled(state) || isUnwitnessed(state)
+  if (state.recovery !== null || !mayLackActs || !isVoter(state)) return true
   const answers = known?.height === height ? known : noWitnesses(context.now)
   if (!hasAnswers(state, context.now, answers)) {
     setHeights(step, { ownActs: { ...askForActs(step, answers), height } })
@@ -32,6 +34,14 @@ export function adoptOwnActs(step: CurrentStep, height: Height): boolean {
   for (const act of answers.seen.filter((one) => one.height === height).sort((a, b) => b.round - a.round))
     adopt(step, contentOf(act))
   return true
+}
+
+/** RG2: a restarted master that no quorum of witnesses has answered, until a new block names it. */
+function isUnwitnessed(state: NodeState): boolean {
+  const { phase } = state.restart
+  const since = phase.kind === 'current' ? phase.unwitnessed : undefined
+  if (since === undefined || !sameToken(since.token, state.guard.token)) return false
+  return tipHeight(state) <= since.tip || !sameToken(since.token, namedToken(state))
 }
 
 export function dropOwnActs(step: CurrentStep): void {

@@ -3,9 +3,9 @@
 import type { Height, LogIndex } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
-import { setRecords } from '../records/series.ts'
 import type { NodeState } from '../state.ts'
 import { logTokens } from './log-entries.ts'
+import { changeRecords } from './records/series.ts'
 import { runGuard } from './run-guard.ts'
 import { renewSignature } from './sign-for-engine.ts'
 import { firstSignature } from './signatures.ts'
@@ -26,11 +26,14 @@ export function compactLog(step: CurrentStep, height: Height): void {
 
 /** WL5: an engine may write far more than a few blocks have, so its checkpoints free the log without a new height. */
 export function compactRecords(step: CurrentStep): void {
-  const { records, guard } = step.state
+  const {
+    guard,
+    log: { records },
+  } = step.state
   if (records.grown < (step.state.config.recordBytesKept ?? RECORD_BYTES_KEPT)) return
   const upTo = Math.min(firstNeeded(step.state) - 1, guard.knownHeld) as LogIndex
   if (upTo <= guard.base.index) return
-  setRecords(step, { grown: 0 })
+  changeRecords(step, { grown: 0 })
   compactUpTo(step, upTo)
 }
 
@@ -47,5 +50,5 @@ function compactUpTo(step: CurrentStep, upTo: LogIndex): void {
 function firstNeeded(state: NodeState): number {
   const { bodies, acts } = state.log
   const logged = [...bodies.values()].map((body) => body.logged ?? Number.POSITIVE_INFINITY)
-  return Math.min(...logged, ...acts.map(({ index }) => index), firstSignature(state), state.records.keeps)
+  return Math.min(...logged, ...acts.map(({ index }) => index), firstSignature(state), state.log.records.keeps)
 }

@@ -9,10 +9,10 @@ import { decodeBlock } from '../../chain/codec/block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, later, setLog } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
-import { afterEntry, forgetRecords, setRecords } from '../records/series.ts'
 import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { leaveOnDisk } from './on-disk.ts'
+import { afterEntry, changeRecords, forgetRecords } from './records/series.ts'
 import { keepSignature } from './signatures.ts'
 import type { DecidedHeight, KnownBody, LogState } from './types.ts'
 
@@ -80,7 +80,7 @@ export function interpret(
       keepSignature(step, { index, state: content.state })
       return
     case 'records':
-      setRecords(step, afterEntry(step.state.records, index, content))
+      changeRecords(step, afterEntry(step.state.log.records, index, content))
       return
     default:
       unreachable(content)

@@ -5,9 +5,9 @@ import { LIMITS } from '../../../base/limits.ts'
 import { firstBlock } from '../../chain/state/first-block.ts'
 import { checkStoredBody } from '../../chain/state/stored-block.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
-import { setRecords } from '../records/series.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { logDecided } from './log-entries.ts'
+import { changeRecords } from './records/series.ts'
 import { writeEntry } from './run-guard.ts'
 
 /** Decided heights in the log are held once the barrier after them is. Then clients that ask again may be answered (GU2). */
@@ -63,5 +63,5 @@ export function keepRecovered(step: CurrentStep, token: Token): void {
 export function dropReleases(step: CurrentStep): void {
   setLog(step, { releases: [], heldTokens: new Map() })
   // WL2: no program has read under the next mastership of this node.
-  setRecords(step, { writer: null, draft: null })
+  changeRecords(step, { writer: null, draft: null })
 }

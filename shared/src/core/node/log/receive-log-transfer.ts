@@ -12,13 +12,13 @@ import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
-import { adoptCopy, copyRecords, NOTHING_COPIED } from '../records/copying.ts'
 import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/binding-acts.ts'
-import { lastClean, marked } from '../recovery/ending.ts'
-import { expectTransfer, releaseSender, restartTransfers } from '../recovery/recovery.ts'
+import { hasWitnesses, lastClean, marked } from '../recovery/ending.ts'
+import { expectTransfer, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken, lowersHeight } from './interpret.ts'
 import { logBody, logDecided } from './log-entries.ts'
+import { adoptCopy, copyRecords, NOTHING_COPIED } from './records/copying.ts'
 import { writeEntry } from './run-guard.ts'
 import type { IncomingTransfer } from './types.ts'
 
@@ -57,7 +57,14 @@ export function readOwnLog(step: CurrentStep): void {
   const clean = lastClean(step.state)
   if (clean === null || logsRead(step.state, clean).length > 0) return
   const { node } = config.election
-  if (marked(clean).includes(node) && isWhole(recovery.origin, clean)) takeOver(step, node, bindingContents(step.state))
+  const { origin } = recovery
+  if (marked(clean).includes(node) && isWhole(origin, clean) && !isStale(clean, node, origin.length))
+    takeOver(step, node, bindingContents(step.state))
+}
+
+/** The arbiter has not found this log short, because its node had not reported yet, or has lost entries since. So it must not count as read. */
+function isStale({ syncSet, lengths = [] }: LastClean, node: NodeId, length: number): boolean {
+  return syncSet.includes(node) && lengths.some((known) => known.node === node && length < known.length)
 }
 
 function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {
@@ -80,12 +87,10 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   }
   // Compaction may now remove the drafts of other senders.
   if (adoptCopy(step, incoming.records)) restartTransfers(step)
-  // The arbiter has not found this log short, because its node had not reported. So it must not count as read.
-  const isOld =
-    clean.syncSet.includes(from) &&
-    clean.lengths?.some(({ node, length }) => node === from && incoming.end.index < length)
-  const counts = marked(clean).includes(from) && isWhole(message, clean) && !isOld
-  if (counts) readLog(step, from, incoming.contents, clean)
+  const counts = marked(clean).includes(from) && isWhole(message, clean)
+  const isShort = counts && isStale(clean, from, incoming.end.index)
+  if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
+  if (counts && !isShort) readLog(step, from, incoming.contents, clean)
   else salvage(step, from, incoming.contents)
 }
 

@@ -10,7 +10,7 @@ import type { Span } from '../../chain/retention/inventory.ts'
 import type { Block, CommitCertificate } from '../../chain/types.ts'
 import type { BlockFacts } from '../facts.ts'
 import type { UnsignedAct } from '../io.ts'
-import type { CopiedRecords } from '../records/types.ts'
+import type { CopiedRecords, RecordsState } from './records/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
 export interface TransferMark {
@@ -138,6 +138,7 @@ export interface LogState {
   readonly executedAt: readonly { readonly height: Height; readonly index: LogIndex }[]
   /** SG1: the newest held `signature` entry of the log, and those after it. */
   readonly signatures: readonly LoggedSignature[]
+  readonly records: RecordsState
   /**
    * Credentials from token entries in the log that are not verified yet, by grant (NW1, ID4). No height starts while there are any: a
    * master must not judge blocks or count votes by tokens older than those that its cluster has acknowledged (RC1).

@@ -73,7 +73,7 @@ function lead(step: CurrentStep, required: RequiredSet, recovering: boolean, unh
     clearResync(step)
   }
   resetResults(step)
-  runRestart(step, { kind: 'led' })
+  runRestart(step, { kind: 'led', token })
   endTransfer(step)
   releaseDecided(step)
   // Barriers of different processes must differ even under one token: see `TailSpan`.

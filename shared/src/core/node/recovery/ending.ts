@@ -99,7 +99,7 @@ export function mayFallBack(state: NodeState): boolean {
  * one of these logs to its end. The votes of a signer do not depend on this recovery (SG10). Nobody else has the records of an engine (WL4).
  */
 export function lacksEvidence(state: NodeState): boolean {
-  if (state.config.keepsRecords === true) return true
+  if (state.config.keepsRecords === true || state.recovery?.hasStaleLog) return true
   const mark = lastClean(state)
   if (mark === null || mark.needsAll || hasWitnesses(state)) return mark?.needsAll === true
   const isHeard = ({ from }: TransferMark) => mark.syncSet.includes(from) && !mark.unheard?.includes(from)

@@ -14,6 +14,7 @@ import {
 } from '../../../base/ids.ts'
 import { reject, setTimer } from '../../../base/step.ts'
 import type { EpochAck } from '../../../formats/peer-messages.ts'
+import type { CommitCertificate } from '../../chain/types.ts'
 import { NO_TOKEN } from '../../mastership/election/known.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
@@ -23,6 +24,7 @@ import { clusterLedBy, foreignMasters } from '../peers/masters.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { hasLeft, isQuorumOf, isQuorumWith, otherVotersBut, votersOf } from '../voters.ts'
+import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
 import { awaitsFallback, heldLog, lastClean, recoveredBy } from './ending.ts'
 import type { Recovery } from './types.ts'
 
@@ -35,7 +37,7 @@ export function beginRecovery(step: CurrentStep, token: Token): void {
   const { now } = step.context
   // EL6: the rest of a damaged log proves as little as an empty one.
   const lastToken = state.log.resync === null ? state.guard.last.token : NO_TOKEN
-  const origin = { crossed: state.log.crossed, lastToken }
+  const origin = { crossed: state.log.crossed, lastToken, length: state.guard.last.index }
   setRecovery(step, {
     acks: new Map(),
     horizon: null,
@@ -205,4 +207,19 @@ export function expectTransfer(step: CurrentStep, from: NodeId, incoming: Incomi
 export function restartTransfers(step: CurrentStep): void {
   const { recovery } = step.state
   if (recovery !== null) setRecovery(step, { ...recovery, incoming: new Map() })
+}
+
+export function noteStaleLog(step: CurrentStep): void {
+  const { recovery } = step.state
+  if (recovery !== null) setRecovery(step, { ...recovery, hasStaleLog: true })
+}
+
+/** GU2: every log of the sync set had the precommit that this cluster has given to a fetched block, unless that log is stale. */
+export function compareWithLogs(step: CurrentStep, { height, round, block, votes }: CommitCertificate): void {
+  const { state } = step
+  const clean = state.recovery && lastClean(state)
+  const own = votes.find(({ cluster }) => cluster === state.config.election.cluster)
+  if (!clean || own === undefined || !sameToken(own, clean.token) || state.log.decided.has(height)) return
+  const isRead = logsRead(state, clean).some(({ from }) => clean.syncSet.includes(from))
+  if (isRead && !isLogged(bindingActs(state), { ...own, height, round, block, type: 'precommit' })) noteStaleLog(step)
 }

@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../../../base/assert.ts'
+import type { Token } from '../../../base/ids.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import { awaitStream, awaitToken, copyLog } from './follower.ts'
 import { beginReading, checkActs, executeBlocks, hearWitness, readLogs } from './master.ts'
@@ -18,7 +19,14 @@ type Cell<Phase extends PhaseName, Name extends InputName> = (
 ) => Restart | Verdict
 
 const stays = <Phase extends Restart>(_: CurrentStep, phase: Phase): Phase => phase
-const becomesCurrent = (): Restart => ({ kind: 'current' })
+/** After a power cut, the other masters answer before they know all that their own clusters have kept. So this one asks again before it votes. */
+const becomesCurrent = ({ state }: CurrentStep, phase: Restart, { token }: { readonly token: Token }): Restart =>
+  (phase.kind === 'executing' && phase.isWitnessed) || token.epoch === 1
+    ? { kind: 'current' }
+    : { kind: 'current', unwitnessed: { token, tip: state.chain.tip.height } }
+/** A master that has resumed by its disk gets its next epoch soon, and has learned nothing by that. */
+const leadsAgain: Cell<'current', 'led'> = ({ state }, phase, { token }) =>
+  phase.unwitnessed?.tip === state.chain.tip.height ? { ...phase, unwitnessed: { ...phase.unwitnessed, token } } : phase
 /** A master that resumed by its disk was never told the highest token. */
 const asksAgain = (): Restart => ({ kind: 'asking' })
 const never = (_: CurrentStep, phase: Restart, input: RestartInput): Restart => {
@@ -36,7 +44,7 @@ const TRANSITIONS: { readonly [Phase in PhaseName]: { readonly [Name in InputNam
   reading: { ...MASTER, acts: stays, look: readLogs },
   checking: { ...MASTER, acts: hearWitness, look: checkActs },
   executing: { ...MASTER, acts: stays, look: executeBlocks },
-  current: { return: never, led: stays, deposed: never, heartbeat: stays, acts: stays, look: stays },
+  current: { return: never, led: leadsAgain, deposed: never, heartbeat: stays, acts: stays, look: stays },
 }
 
 /** Only `look` can give a verdict. It goes on until a phase has to wait. */

@@ -1,6 +1,6 @@
 /** RG2: the phases of a returning master. While it lacks a log, the election asks for a recovery (`election/renewal.ts`). */
 
-import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../base/ids.ts'
+import { type ClusterId, compareTokens, type Instant, type NodeId, type Token } from '../../../base/ids.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import { awaited } from '../../mastership/guard/returning.ts'
@@ -57,7 +57,9 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
     return { kind: 'giveUp', why: `its log lacks a ${what}, which another cluster has seen` }
   }
   const { answered } = witnesses
-  if (isAnswered) return { kind: 'executing', height: decidedElsewhere(state), answered, toldAt: phase.toldAt }
+  const isWitnessed = isQuorumWith(state, witnesses.sure)
+  if (isAnswered)
+    return { kind: 'executing', height: decidedElsewhere(state), answered, isWitnessed, toldAt: phase.toldAt }
   // MB24: the voters that do not answer may have left. Only the blocks show that.
   startCatchUp(step, highestPeerHeight(state))
   return waits(step, { ...phase, witnesses })
@@ -69,11 +71,21 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   // The last block must be on disk before it can be written into the log.
   const isStored = tip === 0 || step.context.chain.block(tip) !== null
   const lacksNone = !awaitsCopy(step.state, step.context.now) && unheardPromises(step.state).length === 0
-  const isDone = (tip >= phase.height && lacksNone) || hasLeft(step.state)
+  const isDone =
+    (tip >= phase.height && lacksNone && !awaitsLongerLog(step.state, step.context.now)) || hasLeft(step.state)
   if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
   // MB24: these blocks have changed the voters.
   return { kind: 'checking', witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
+}
+
+/** Whether a linked node may have a longer log, which this master would cut unread. The time starts again with each chunk that arrives. */
+function awaitsLongerLog({ guard: { role, last }, election, config }: NodeState, now: Instant): boolean {
+  if (role.kind !== 'returning' || now - role.since >= patienceMs(config.election)) return false
+  return [...election.peers].some(
+    ([node, { linkUp, heartbeat }]) =>
+      linkUp && !role.shown.has(node) && (heartbeat?.durableIndex ?? Infinity) > last.index,
+  )
 }
 
 /** Decided heights are executed first. Acts at those heights bind nothing any more, and may come from a predecessor without a log (RC3). */

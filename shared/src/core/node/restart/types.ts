@@ -23,14 +23,19 @@ export type Restart =
   /** It compares its log with the acts that the other clusters have seen. */
   | ({ readonly kind: 'checking'; readonly witnesses: ActAnswers } & Returning)
   /** They report no acts at the heights that they have decided, up to `height`. So it executes those first. */
-  | ({ readonly kind: 'executing'; readonly height: Height; readonly answered: ActAnswers['answered'] } & Returning)
+  | ({
+      readonly kind: 'executing'
+      readonly isWitnessed: boolean
+      readonly height: Height
+      readonly answered: ActAnswers['answered']
+    } & Returning)
   /** The process has led, or has had the whole log of a leading master. It has everything that an old disk forgets. */
-  | { readonly kind: 'current' }
+  | { readonly kind: 'current'; readonly unwitnessed?: { readonly token: Token; readonly tip: number } }
 
 export type RestartInput =
   /** The election has made this process master, by its disk or by a clean grant. */
   | { readonly kind: 'return'; readonly required: RequiredSet }
-  | { readonly kind: 'led' }
+  | { readonly kind: 'led'; readonly token: Token }
   | { readonly kind: 'deposed' }
   | { readonly kind: 'heartbeat'; readonly from: NodeId }
   | Extract<NodeInput, { readonly kind: 'acts' }>

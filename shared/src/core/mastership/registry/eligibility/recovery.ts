@@ -65,10 +65,10 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
     return report ? report.isUnheard : registry.acknowledged.get(node)?.isOpen
   })
   const lengths = registry.syncSet.flatMap((node) => {
+    // The claimant too may come back with a stale disk before another node has its log.
+    if (node === claim.node) return [{ node, length: claim.durableIndex }]
     const seen = newestOf(registry.acknowledged.get(node), hearing.reports.get(node)?.acknowledged)
-    return node !== claim.node && seen && sameToken(seen.token, registry.lastGrant)
-      ? [{ node, length: seen.durableIndex }]
-      : []
+    return seen && sameToken(seen.token, registry.lastGrant) ? [{ node, length: seen.durableIndex }] : []
   })
   const known = { ...(lengths.length > 0 && { lengths }), ...(unheard.length > 0 && { unheard }) }
   const begun = { token: grantedToken(registry), syncSet: registry.syncSet, ...known }
@@ -78,7 +78,21 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   })
   if (short.length === 0) return registry.recovery ?? { lastClean: clean }
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
-  return { lastClean: { ...clean, syncSet, short: [...(clean.short ?? []), ...short] } }
+  const lost = { syncSet, short: [...(clean.short ?? []), ...short], ...lengthsWithout(clean, short) }
+  return { lastClean: { ...clean, ...lost } }
+}
+
+/** A standby had its entries from the master, which is first in the sync set. So where the standby's log is lost, the master's must be as long. */
+function lengthsWithout(
+  { syncSet: [master], lengths }: LastClean,
+  short: readonly NodeId[],
+): Pick<LastClean, 'lengths'> {
+  if (master === undefined || lengths === undefined || short.includes(master)) return {}
+  const length = Math.max(
+    0,
+    ...lengths.flatMap((one) => (one.node === master || short.includes(one.node) ? one.length : [])),
+  )
+  return { lengths: [{ node: master, length }, ...lengths.filter(({ node }) => node !== master)] }
 }
 
 interface SignOfLife {

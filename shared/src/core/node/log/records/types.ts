@@ -1,7 +1,7 @@
 /** The state that a node keeps about the write-ahead log of its engine (WL1). Its size does not depend on that log. */
 
-import type { LogIndex } from '../../../base/ids.ts'
-import type { RecordsContent, Written } from '../../../formats/log/entry-content.ts'
+import type { LogIndex } from '../../../../base/ids.ts'
+import type { RecordsContent, Written } from '../../../../formats/log/entry-content.ts'
 
 /** The newest entry that is no draft. */
 export interface Head extends Pick<RecordsContent, 'series' | 'total' | 'previous'> {

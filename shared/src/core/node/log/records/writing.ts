@@ -1,14 +1,14 @@
 /** WL1 to WL3, WL5: the master answers the reads and appends of its engine. Each writes an entry, and is answered when that is held (GU2). */
 
-import type { LogIndex } from '../../../base/ids.ts'
-import { LIMITS } from '../../../base/limits.ts'
-import type { Written } from '../../../formats/log/entry-content.ts'
-import { NO_TOKEN } from '../../mastership/election/known.ts'
-import type { CurrentStep } from '../current-step.ts'
-import type { NodeInput } from '../io.ts'
-import { writeEntry } from '../log/run-guard.ts'
-import { isLeading, type NodeState } from '../state.ts'
-import { setRecords, wholeHead } from './series.ts'
+import type { LogIndex } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import type { Written } from '../../../../formats/log/entry-content.ts'
+import { NO_TOKEN } from '../../../mastership/election/known.ts'
+import type { CurrentStep } from '../../current-step.ts'
+import type { NodeInput } from '../../io.ts'
+import { isLeading, type NodeState } from '../../state.ts'
+import { writeEntry } from '../run-guard.ts'
+import { changeRecords, wholeHead } from './series.ts'
 import type { Draft, RecordsRefusal } from './types.ts'
 
 export const NO_BYTES = new Uint8Array(0)
@@ -32,14 +32,17 @@ export function readRecords(step: CurrentStep, { request, writer }: Extract<Node
     return
   }
   const head = wholeHead(step.state)
-  setRecords(step, { writer, draft: null })
+  changeRecords(step, { writer, draft: null })
   // A read keeps `written`: it may never be held, and must not make a stale log look newer than a complete one (WL4).
   writeRecords(step, head, NO_BYTES, head?.written ?? NEVER, request)
 }
 
 export function appendRecords(step: CurrentStep, input: Extract<NodeInput, { kind: 'appendRecords' }>): void {
   const { request, writer, part, bytes } = input
-  const { records, guard } = step.state
+  const {
+    guard,
+    log: { records },
+  } = step.state
   const why = whyUnreadable(step.state) ?? (writer === records.writer ? null : 'fenced')
   if (why !== null) {
     refuse(step, request, why)
@@ -54,7 +57,7 @@ export function appendRecords(step: CurrentStep, input: Extract<NodeInput, { kin
   // A checkpoint makes a running copy needless.
   const begun = records.draft?.copiesFrom === undefined ? records.draft : null
   const draft = writeRecords(step, begun, bytes, part === 'piece' ? null : written, request)
-  setRecords(step, { draft: part === 'piece' ? draft : null })
+  changeRecords(step, { draft: part === 'piece' ? draft : null })
 }
 
 /**
@@ -69,7 +72,10 @@ export function writeRecords(
   written: Written | null,
   request?: number,
 ): Draft {
-  const { records, guard } = step.state
+  const {
+    guard,
+    log: { records },
+  } = step.state
   const { head } = records
   const index = (guard.last.index + 1) as LogIndex
   const [series, total] = [onto?.series ?? index, (onto?.total ?? 0) + bytes.length]

@@ -1,14 +1,14 @@
 /** WL1: what the `records` entries of the log mean, on the master and on its followers. */
 
-import { assert } from '../../../base/assert.ts'
-import type { LogIndex } from '../../../base/ids.ts'
-import { LIMITS } from '../../../base/limits.ts'
-import { decodeContent } from '../../../formats/log/content-codec.ts'
-import type { RecordsContent } from '../../../formats/log/entry-content.ts'
-import type { LogEntry } from '../../../formats/log/types.ts'
-import type { LogReader } from '../../mastership/store.ts'
-import type { CurrentStep } from '../current-step.ts'
-import type { NodeState } from '../state.ts'
+import { assert } from '../../../../base/assert.ts'
+import type { LogIndex } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import { decodeContent } from '../../../../formats/log/content-codec.ts'
+import type { RecordsContent } from '../../../../formats/log/entry-content.ts'
+import type { LogEntry } from '../../../../formats/log/types.ts'
+import type { LogReader } from '../../../mastership/store.ts'
+import { type CurrentStep, setLog } from '../../current-step.ts'
+import type { NodeState } from '../../state.ts'
 import type { Head, RecordsState } from './types.ts'
 
 /** What a row costs beside its bytes. */
@@ -16,8 +16,8 @@ const ENTRY_BYTES = 256
 /** The most that one read takes from the disk, unless a single entry is larger. */
 export const PIECE_BYTES = 1_000_000
 
-export function setRecords(step: CurrentStep, parts: Partial<RecordsState>): void {
-  step.state = { ...step.state, records: { ...step.state.records, ...parts } }
+export function changeRecords(step: CurrentStep, parts: Partial<RecordsState>): void {
+  setLog(step, { records: { ...step.state.log.records, ...parts } })
 }
 
 export function afterEntry(records: RecordsState, index: LogIndex, content: RecordsContent): RecordsState {
@@ -29,7 +29,10 @@ export function afterEntry(records: RecordsState, index: LogIndex, content: Reco
 
 /** GU3: goes back to the newest entry that a truncation leaves. The truncated entries are still readable in this step. */
 export function forgetRecords(step: CurrentStep, after: LogIndex): void {
-  const { records, guard } = step.state
+  const {
+    guard,
+    log: { records },
+  } = step.state
   if (records.head === null || records.head.index <= after) return
   let left: RecordsState = records
   while (left.head !== null && left.head.index > after) {
@@ -40,11 +43,16 @@ export function forgetRecords(step: CurrentStep, after: LogIndex): void {
     assert(content !== null, `WL1: log entry ${previous} has no records`)
     left = afterEntry(left, previous, content)
   }
-  setRecords(step, { head: left.head, keeps: left.head === null ? 0 : left.keeps })
+  changeRecords(step, { head: left.head, keeps: left.head === null ? 0 : left.keeps })
 }
 
 /** The head, if this log has its series from the first entry on. A node that still copies its master's log may have only the end of an earlier one. */
-export function wholeHead({ records: { head }, guard }: NodeState): Head | null {
+export function wholeHead({
+  log: {
+    records: { head },
+  },
+  guard,
+}: NodeState): Head | null {
   return head !== null && head.series > guard.base.index ? head : null
 }
 

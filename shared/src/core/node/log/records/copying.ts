@@ -1,11 +1,11 @@
 /** A master copies the write-ahead log into a new series: so that compaction can go on (GU6), and out of a transferred log (WL4). */
 
-import { concatBytes } from '../../../base/crypto/bytes.ts'
-import { compareTokens, type LogIndex } from '../../../base/ids.ts'
-import { LIMITS } from '../../../base/limits.ts'
-import type { RecordsContent } from '../../../formats/log/entry-content.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { readSeries, setRecords, wholeHead } from './series.ts'
+import { concatBytes } from '../../../../base/crypto/bytes.ts'
+import { compareTokens, type LogIndex } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import type { RecordsContent } from '../../../../formats/log/entry-content.ts'
+import type { CurrentStep } from '../../current-step.ts'
+import { changeRecords, readSeries, wholeHead } from './series.ts'
 import type { CopiedRecords } from './types.ts'
 import { NO_BYTES, whyUnreadable, writeRecords } from './writing.ts'
 
@@ -17,8 +17,8 @@ const BYTES_PER_HEIGHT = 16_000
  * therefore copies an old series, one piece at each tick. Appends go on in the old series, until the copy reaches its end and replaces it.
  */
 export function renewRecords(step: CurrentStep): void {
-  const { records, guard, log, config } = step.state
-  const { head, draft } = records
+  const { guard, log, config } = step.state
+  const { head, draft } = log.records
   if (head === null || whyUnreadable(step.state) !== null || wholeHead(step.state) === null) return
   const heights = (config.logHeightsKept ?? LIMITS.logHeightsKept) + Math.ceil(head.total / BYTES_PER_HEIGHT)
   const isDue = (log.executedAt.at(-heights)?.index ?? 0) > head.series
@@ -28,7 +28,7 @@ export function renewRecords(step: CurrentStep): void {
   const { pieces, next } = readSeries(step.context.log, head.series, from, head.index)
   const isWhole = next > head.index
   const copy = writeRecords(step, draft, concatBytes(pieces), isWhole ? head.written : null)
-  setRecords(step, { draft: isWhole ? null : { ...copy, copiesFrom: next, last: step.state.guard.last.index } })
+  changeRecords(step, { draft: isWhole ? null : { ...copy, copiesFrom: next, last: step.state.guard.last.index } })
 }
 
 export const NOTHING_COPIED: CopiedRecords = { drafts: new Map(), head: null }
