@@ -19,8 +19,7 @@ if (process.argv[2] === '--pack') {
   // npm 11 passes `-g` on to the installation in the clone, which makes a link to the clone. Then it deletes the clone.
   console.error(
     'npm cannot install this repository globally from its URL. Clone it and run there:\n' +
-      '  npm pack -w node-runtime && npm install -g ./baton-node-*.tgz\n' +
-      'or leave out -g: `npx` and `npm install` take the URL.',
+      '  npm pack -w node-runtime && npm install -g ./baton-node-*.tgz',
   )
   process.exit(1)
 } else if (packs && !installs) bundle()

@@ -129,7 +129,7 @@ async function parseConfig({
   if (webhookUrl !== '' && webhookSecret.length < WEBHOOK_SECRET_CHARACTERS_MIN) {
     return invalid(
       `ALERT_WEBHOOK_SECRET is missing or has fewer than ${WEBHOOK_SECRET_CHARACTERS_MIN} characters`,
-      'run: wrangler secret put ALERT_WEBHOOK_SECRET',
+      'add the name to `required` under [secrets] in wrangler.toml. Locally, put the secret into .dev.vars. At Cloudflare, run: wrangler secret put ALERT_WEBHOOK_SECRET',
     )
   }
   const config = {

@@ -24,7 +24,7 @@ const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   TOKEN_INVALID: 'ask the owner of the cluster for a new join token: baton token create',
   TOKEN_EXPIRED: 'ask the owner of the cluster for a new join token: baton token create',
   TOKEN_USED_UP: 'ask the owner of the cluster for a new join token: baton token create --uses COUNT',
-  NODE_EXISTS: 'join under another name, or ask the owner to certify the new key: baton node certify',
+  NODE_EXISTS: 'join under another name. If this host replaces a lost one, the owner runs: baton node replace NODE',
   FORMER_MEMBER: 'stop the nodes of this cluster: it cannot return under this name',
   CERTIFICATE_REVOKED: 'create a new key and ask the owner to certify it: baton node certify',
   RENEWAL_REFUSED: 'ask the owner to certify the node again: baton node certify',

@@ -1,11 +1,29 @@
 /** How `--help` looks: commands by what they are for, required options first, defaults as one would type them, examples. */
 import { Command, type CommandUnknownOpts, Help, type HelpConfiguration, type Option } from 'commander'
 
-/** `baton --help` describes these commands, which a new user needs first. It only names the others. */
-const FIRST =
-  'demo network control-plane member join run cometbft backup status console explain switchover roll submit query'.split(
-    ' ',
-  )
+/** `baton --help` begins with these commands, which an operator needs. It only names the others. */
+const FIRST = 'demo run join status explain console switchover failover can-stop roll backup rebuild'.split(' ')
+/** What users of etcd, Patroni, kubectl and systemd would type, and what does that here. */
+const ELSEWHERE: Readonly<Record<string, string>> = {
+  'restart reload upgrade rollout': 'baton roll restarts the nodes of a cluster one by one',
+  'reinit resync recover reset':
+    'baton rebuild gets the data of a node again, from its peers or with --from from a backup',
+  version: 'baton --version',
+  'list ls ps get health endpoint topology top info': 'baton status',
+  'describe why history': 'baton explain CLUSTER, or baton events',
+  'logs log': 'baton events shows the log of a cluster; journalctl -u baton shows that of a node',
+  'move-leader promote drain': 'baton switchover',
+  'cordon maintenance': 'baton pause, or baton evict for one node',
+  uncordon: 'baton resume, or baton clear for one node',
+  'snapshot save dump': 'baton backup',
+  'start serve': 'baton run',
+  stop: 'baton can-stop, and then systemctl stop baton',
+  'init create bootstrap': 'baton network init, baton cometbft init or baton engine init',
+  'add replace remove delete': 'baton token create with baton join, baton node replace, or baton node revoke',
+  'edit-config show-config': 'baton policy show, or baton policy change',
+  'put write': 'baton submit',
+  defrag: 'baton compact',
+}
 /** Options that many commands share come last, in this order. */
 const SHARED = ['reason', 'dry-run', 'yes', 'authority-url', 'token', 'json', 'help']
 /** They choose the key that signs. */
@@ -53,6 +71,8 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'baton query balance PUBLIC-KEY/c1/eur',
     'baton query record receivable/AR-2026-00001 --genesis genesis.json --save proof.json',
   ],
+  rebuild: ['baton rebuild --config baton.toml --from /mnt/backups/c1-n1-monday'],
+  'node replace': ['baton node replace c1-n2 --owner-key c1.key.pem --out c1-n2.token'],
   backup: ['baton backup --config baton.toml --out /mnt/backups/c1-n1-monday'],
   verify: [
     'baton verify proof.json --genesis genesis.json',
@@ -83,6 +103,11 @@ export const HELP: HelpConfiguration = {
   },
 }
 
+/** Undefined unless another tool has a command of this name. */
+export function insteadOf(word: string): string | undefined {
+  return Object.entries(ELSEWHERE).find(([words]) => words.split(' ').includes(word))?.[1]
+}
+
 /** To be called when all commands exist. */
 export function addExamples(program: Command): void {
   program.addHelpText('after', '\n`baton COMMAND --help` describes a command. `baton --version` prints the version.')
@@ -104,16 +129,16 @@ function rootHelp(program: CommandUnknownOpts, help: Help): string {
   const commands = help.visibleCommands(program).filter(isNoHelpCommand)
   const width = Math.max(...FIRST.map(({ length }) => length))
   const item = (term: string, text: string) => help.formatItem(term, width, text, help)
-  const groups = [...Map.groupBy(commands, (command) => command.helpGroup())].map(([heading, all]) => {
-    const first = all.filter((command) => FIRST.includes(command.name()))
-    const others = all.filter((command) => !first.includes(command)).map((command) => command.name())
-    const more = others.length === 0 ? [] : [item('', `${first.length === 0 ? '' : 'More: '}${others.join(', ')}`)]
-    return [
-      heading,
-      ...first.map((command) => item(command.name(), help.subcommandDescription(command))),
-      ...more,
-    ].join('\n')
-  })
+  const first = FIRST.flatMap((name) => commands.filter((command) => command.name() === name))
+  const others = commands.filter((command) => !first.includes(command))
+  const groups = [
+    first.map((command) => item(command.name(), help.subcommandDescription(command))).join('\n'),
+    [...Map.groupBy(others, (command) => command.helpGroup())]
+      .map(([heading, all]) =>
+        help.boxWrap(`${heading} ${all.map((command) => command.name()).join(', ')}`, help.helpWidth ?? 80),
+      )
+      .join('\n'),
+  ]
   const about = help.boxWrap(program.description(), help.helpWidth ?? 80)
   return `${['Usage: baton COMMAND [options]', about, ...groups].join('\n\n')}\n`
 }

@@ -5,7 +5,7 @@ import { EXIT_USAGE } from '../platform/program/exit-status.ts'
 import { resolveInOwnProcess } from '../platform/program/resolver-process.ts'
 import { closeUnaskedDebugger } from '../platform/program/signals.ts'
 import { VERSION } from '../platform/program/version.ts'
-import { addExamples, HELP } from './help.ts'
+import { addExamples, HELP, insteadOf } from './help.ts'
 import { CONFIG_HERE, type Implied, implyOptions } from './implied-options.ts'
 import { withKeysAsValues } from './key-operands.ts'
 import { watchOptions } from './unused-options.ts'
@@ -33,6 +33,10 @@ export async function runCommandLine(
   watchOutput(words.includes('--json'))
   resolveInOwnProcess()
   const program = await build(words)
+  const instead = program.commands.some((command) => command.name() === words[0])
+    ? undefined
+    : insteadOf(words[0] ?? '')
+  if (instead !== undefined) program.error(`error: unknown command '${words[0]}'\nTry: ${instead}`)
   // An action reports its own errors, but the search for an implied option can fail before it.
   await program
     .parseAsync(withKeysAsValues(program, words), { from: 'user' })

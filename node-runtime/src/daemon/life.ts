@@ -24,6 +24,7 @@ import { acceptTransactions } from './chain/transactions/transactions.ts'
 import { cleanStop } from './clean-stop.ts'
 import { createNode, type LaterParts } from './create-node.ts'
 import { loadEngine, openEngine } from './engines/engine.ts'
+import { watchCrashes } from './host/crashes.ts'
 import { DiskRoomWatch } from './host/disk-room.ts'
 import { failStop } from './host/fail-stop.ts'
 import { watchFullPeers } from './host/full-peers.ts'
@@ -105,7 +106,9 @@ export async function startLife(config: NodeConfig, log: Log, carried: CarriedOv
   const { node } = parts
   return {
     revoked: () => node.alerts.reasons().find(({ code }) => code === 'revoked')?.why ?? null,
-    askToStop: async (takesTurn) => (await parts.status.service.canStop(takesTurn)).why,
+    // The only node of a cluster has nobody to wait for.
+    askToStop: async (takesTurn) =>
+      node.state().election.view?.members.length === 1 ? null : (await parts.status.service.canStop(takesTurn)).why,
     async stopCleanly() {
       const cost = stopping === null && costOfStop(node.state(), parts.mastership.bridge.frozen !== null)
       if (cost) log.warn({ event: 'stop-without-arbiter' }, cost)
@@ -188,6 +191,7 @@ async function build(
   planMoves(node, mastership.arbiter, isFull)
   measureSpeed(node, engine, isFull)
   watchMemory(node)
+  const stopsInOrder = watchCrashes(node)
   watchOwnerKey(node)
   watchGaps(node, status.service)
   endBeforeUnknownRules(node)
@@ -209,6 +213,7 @@ async function build(
     snapshots,
     status,
     api,
+    stopsInOrder,
   }
 }
 
@@ -263,6 +268,7 @@ async function stop(parts: Parts, why?: ErrorCode): Promise<void> {
   node.jobs.stop()
   const copiesClosed = snapshots.stop()
   driver.stop()
+  if (why === undefined || why === 'STORAGE_FULL') parts.stopsInOrder()
   stalls.stop()
   transactions.stop()
   membership.stop()

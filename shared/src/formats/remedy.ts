@@ -35,7 +35,14 @@ export type Step =
   /** Baton repairs this by itself. The time counts from the first diagnosis that has this step, if no further fault comes. */
   | { readonly kind: 'wait'; readonly withinMs: number }
   /** `on`: in the folder of that node, as its user. Null: on any machine, with an operator token of `cluster`. */
-  | { readonly kind: 'run'; readonly command: string; readonly on: string | null; readonly cluster?: string }
+  | {
+      readonly kind: 'run'
+      readonly command: string
+      readonly on: string | null
+      readonly cluster?: string
+      /** The command undoes what an operator has ordered. Every text says that before it, whichever problem has the step. */
+      readonly undoes?: 'pause' | 'eviction'
+    }
   /** `on`: the nodes concerned. Empty if there are none, or if they are not known. */
   | { readonly kind: 'act'; readonly act: Act; readonly on: readonly string[]; readonly what?: string }
 

@@ -36,7 +36,7 @@ export interface Wait {
   readonly height?: number | undefined
   /** RC3: the time left until the fallback, if no block comes. Missing while that time does not run. */
   readonly fallbackMs?: number | undefined
-  /** The chain cannot advance without this cluster, so no height ends its recovery. */
+  /** No height ends its recovery: the chain cannot advance without this cluster, or its log has the records of an engine. */
   readonly isNeeded?: boolean | undefined
   /** Every log of the last sync set is incomplete, so none ends the recovery. */
   readonly hasNoLog?: boolean | undefined

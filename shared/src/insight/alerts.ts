@@ -412,17 +412,13 @@ const TABLE = {
     remedy:
       'Start a node that has all blocks, or [rebuild this one](network/nodes.md#rebuild-a-node), as the message says.',
   },
-  'scan-stuck': {
-    ...stuck('the stored blocks cannot be checked for damage'),
-    fix: ['fix-host'],
-    meaning: 'The stored blocks cannot be read for their check.',
-    remedy: 'Check the disk.',
-  },
-  'index-stuck': {
-    ...stuck('the index of transactions does not grow, so searches miss transactions', 'of-ledger'),
-    fix: ['free-space', 'decide'],
-    meaning: 'The [index](ledger/reading.md#find-transactions) does not grow, so searches miss transactions.',
-    remedy: 'The message says why. Mostly: free space.',
+  'upkeep-stuck': {
+    ...stuck('background work on the data folder fails', 'of-disk'),
+    fix: ['decide', 'fix-files'],
+    meaning:
+      'The node cannot check its blocks, extend the [index](ledger/reading.md#find-transactions), measure its disk, empty the journal of its database, or store one of its small files.',
+    remedy:
+      'The message says which, and what follows from it. Check the space, the permissions and the disk of the data folder, and end any program that reads `node.db`.',
   },
   'renewal-stuck': {
     ...stuck('the certificate of this node cannot be renewed'),
@@ -447,32 +443,6 @@ const TABLE = {
     meaning:
       'A client has used an unknown host name for the API. Without `api.names`, the node accepts any name, so a web page in a browser could reach it.',
     remedy: 'List the right names in `api.names`, and restart the node. It then refuses all others.',
-  },
-  'disk-watch-stuck': {
-    ...stuck('the free space of the disk is not known, so nothing warns before it is full', 'of-disk'),
-    fix: ['decide'],
-    meaning:
-      'The node cannot measure the disk of its data folder. It does not refuse transactions before that disk is full.',
-    remedy: 'Watch the disk by other means, or use a file system that reports its size.',
-  },
-  'checkpoint-stuck': {
-    ...stuck('the journal of the database is not emptied, so it grows and commits become slower'),
-    fix: ['decide'],
-    meaning: 'The journal of the database stays above 256 MiB. It grows, and commits become slower.',
-    remedy: 'End the program that reads `node.db`.',
-  },
-  'engine-list-stuck': {
-    ...stuck('the list of the nodes that have an engine cannot be stored, so a restart would forget it'),
-    fix: ['fix-files', 'free-space'],
-    meaning:
-      'The node cannot store [which nodes have an engine](start/engines.md#a-node-without-the-engine). It would forget that in a restart.',
-    remedy: 'The message names the file. Check the permissions of the data folder.',
-  },
-  'availability-stuck': {
-    ...stuck('the record of availability cannot be saved, so a restart loses its newest part', 'of-ledger'),
-    fix: ['fix-files', 'free-space'],
-    meaning: 'The [record of availability](operate/availability.md) cannot be saved. A restart loses its newest part.',
-    remedy: 'Check the space and the permissions of the data folder.',
   },
   'members-stuck': {
     ...stuck('this node and the control plane cannot exchange a change of the members'),
@@ -532,7 +502,7 @@ const TABLE = {
     ...URGENT,
     traits: ['holds-up'],
     fix: ['free-space'],
-    explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'index-stuck', 'history-stuck'],
+    explains: ['disk-fills', 'snapshot-stuck', 'catch-up-stuck', 'upkeep-stuck', 'history-stuck'],
     meaning: 'The disk is nearly full. The node votes, but refuses new transactions with `STORAGE_FULL`.',
     remedy: '[Make room](storage/disk.md#make-room).',
   },
@@ -542,6 +512,13 @@ const TABLE = {
     meaning:
       'The disk [will be full](storage/disk.md#the-forecast) within seven days, or a tenth of it is left, or 16 GB of a large one.',
     remedy: '[Make room](storage/disk.md#make-room).',
+  },
+  'crash-loop': {
+    ...URGENT,
+    traits: ['starts-at-zero'],
+    fix: ['fix-host'],
+    meaning: 'The process of the node has crashed or was killed four times within ten minutes.',
+    remedy: 'Read [its log](operate/host.md#logs) and that of the kernel. The usual cause is a limit on memory.',
   },
   'memory-short': {
     ...WARNING,

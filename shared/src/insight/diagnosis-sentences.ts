@@ -77,7 +77,8 @@ function stepsText(steps: readonly Step[], texts: DiagnosisTexts): string {
   const said = steps.map((step, at) => {
     if (step.kind === 'wait') return `${texts.wait(Math.ceil(step.withinMs / 1_000))} `
     if (step.kind === 'act') return `${texts.acts[step.act](step.on.join(', '), step.what ?? '')} `
-    if (step.on === null) return `${texts.operate(step.cluster ?? '')}\n${step.command}\n`
+    if (step.on === null)
+      return `${step.undoes ? `${texts.undoes[step.undoes]} ` : ''}${texts.operate(step.cluster ?? '')}\n${step.command}\n`
     hosts.push(step.on)
     const next = steps[at + 1]
     if (next?.kind === 'run' && next.command === step.command) return ''

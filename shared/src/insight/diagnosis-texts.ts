@@ -43,6 +43,10 @@ export const DIAGNOSIS_TEXTS = {
   wait: (seconds: number) => `Wait: Baton repairs this by itself within ${seconds} s.`,
   runOn: (nodes: string) => `On ${nodes}, run:`,
   operate: (cluster: string) => `With a token of ${cluster}, run:`,
+  undoes: {
+    pause: 'An operator has paused switches, so no standby takes over. First ask whether that work is done.',
+    eviction: 'An operator has evicted a node, and it stays out until it is cleared. First ask why.',
+  },
   nothing: 'Nothing now: this reports a past event.',
   otherwise: 'If that does not help:',
   otherwiseForFirst: 'If the first problem remains:',
@@ -59,7 +63,7 @@ export const DIAGNOSIS_TEXTS = {
     unfit: ': it could not do its work.',
     resigned: ': it had handed over.',
     ordered: ': its replacement was ordered.',
-    planned: ', as planned.',
+    planned: ', by a switchover or a failback.',
     lost: ': it was lost with its standbys.',
   },
   /** `own`: beside the chain of an engine. */

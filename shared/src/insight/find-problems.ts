@@ -2,7 +2,7 @@
 
 import type { ClusterId, NodeId } from '../base/ids.ts'
 import type { Severity } from '../formats/diagnosis-summary.ts'
-import type { Remedy } from '../formats/remedy.ts'
+import type { Remedy, Step } from '../formats/remedy.ts'
 import { alertRow, hasTrait } from './alerts.ts'
 import { withoutMaster } from './cluster-outcome.ts'
 import { hasWholeView } from './network-findings.ts'
@@ -11,7 +11,7 @@ import { type ClusterFacts, hasAlert, type NodeFacts, type Overview } from './ov
 import { withPrerequisites } from './prerequisites.ts'
 import type { AtNode, Found, InNetwork, Places, Row } from './problem.ts'
 import { PROBLEM_CODES, PROBLEMS, type ProblemCode } from './problems.ts'
-import { allSteps, names } from './steps.ts'
+import { allSteps, decide, isAct, names } from './steps.ts'
 import { votingByEngines } from './voting.ts'
 import { isFault, severityOfAlert } from './well.ts'
 
@@ -33,8 +33,36 @@ export function findProblems(network: InNetwork): readonly Problem[] {
   const { overview, chain } = network
   const places = placesIn(network)
   const all = PROBLEM_CODES.flatMap((code) => places[PROBLEMS[code].of].flatMap((place) => problemsAt(code, place)))
-  const found = isBlind(overview) ? all.filter(isSeenOnHost) : all
+  const found = withoutContradictions(isBlind(overview) ? all.filter(isSeenOnHost) : all)
   return rootsFirst(withRepeats(found.sort(causeFirst), overview.clusters), chain === 'moves')
+}
+
+/**
+ * DG4: while one problem forbids stopping a node, no other one advises that. A stop goes with the steps after it, and a restart loses only those nodes. The
+ * page on restarts takes their place. An outage is exempt: its vote is lost already.
+ */
+function withoutContradictions(problems: readonly Problem[]): Problem[] {
+  const isOut = ({ cluster }: Problem, node: NodeId) =>
+    problems.some((one) => one.broken && one.cluster === cluster && one.nodes.includes(node))
+  return problems.map((problem) => {
+    const mustRun: readonly string[] = problems
+      .flatMap((one) => one.mustRun ?? [])
+      .filter((node) => !isOut(problem, node))
+    const allowed = (steps: readonly Step[]): readonly Step[] => {
+      const at = steps.findIndex(
+        (step) => isAct(step, 'stop', 'restart') && step.on.some((node) => mustRun.includes(node)),
+      )
+      const step = steps[at]
+      if (step?.kind !== 'act') return steps
+      const others = step.on.filter((node) => !mustRun.includes(node))
+      const rest = step.act === 'restart' && others.length > 0 ? [{ ...step, on: others }] : []
+      return [...steps.slice(0, at), ...rest, decide('operate/restarts.md')]
+    }
+    const { steps, otherwise } = problem.plan
+    return mustRun.length === 0
+      ? problem
+      : { ...problem, plan: { steps: allowed(steps), otherwise: allowed(otherwise) } }
+  })
 }
 
 function placesIn(network: InNetwork): { readonly [Of in keyof Places]: readonly Places[Of][] } {

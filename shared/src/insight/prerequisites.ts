@@ -86,11 +86,12 @@ function withKeySource(plan: Remedy, overview: Overview): Remedy {
   return remedy(plan.steps, [act('start-control-plane', []), ...others])
 }
 
-/** Null unless every node that could take the place of the master is barred, and one by an eviction. */
-export function freeSuccessor(facts: ClusterFacts): Remedy | null {
+/** Null unless too few nodes beside the master are free of a bar, and one has it by an eviction. */
+export function freeSuccessor(facts: ClusterFacts, needed = 1): Remedy | null {
   const others = sparesOf(facts)
   const evicted = others.find(({ bar }) => bar?.evicted)
-  return evicted && others.every(({ bar }) => bar !== null) ? endEviction(facts, evicted.node) : null
+  const free = others.filter(({ bar }) => bar === null).length
+  return evicted && free < needed ? endEviction(facts, evicted.node) : null
 }
 
 export function sparesOf(cluster: ClusterFacts): readonly NodeFacts[] {

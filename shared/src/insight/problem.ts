@@ -27,6 +27,8 @@ export interface Found {
   readonly unheard?: readonly NodeId[]
   /** The nodes that it concerns, where these are neither `unheard` nor all of its cluster or network. */
   readonly nodes?: readonly NodeId[]
+  /** No remedy may stop these nodes while the problem lasts. */
+  readonly mustRun?: readonly NodeId[]
   /** The hosts of these nodes have shown that no process runs. Otherwise the nodes are only not heard. */
   readonly isDown?: true
 }

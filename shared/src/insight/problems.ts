@@ -323,9 +323,8 @@ const TABLE = {
     of: 'network',
     severity: 'risk',
     find: (place) =>
-      waitingForControlPlane(place)?.length === 0 && {
-        detail: keepRunning(place.overview.clusters.filter(({ arbiters }) => arbiters === null)),
-      },
+      waitingForControlPlane(place)?.length === 0 &&
+      keepRunning(place.overview.clusters.filter(({ arbiters }) => arbiters === null)),
     sentence: () => 'The control plane is out of reach.',
     remedy: ({ overview, nodes }) => reachControlPlane(overview, nodes),
     note: 'Until then, only clusters with their own arbiter can fail over or drop a standby.',
@@ -340,8 +339,7 @@ const TABLE = {
   frozen: {
     of: 'cluster',
     severity: 'risk',
-    find: ({ cluster }) =>
-      cluster.frozen !== null && { detail: [cluster.frozen, keepRunning([cluster]) ?? []].flat().join('; ') },
+    find: ({ cluster }) => cluster.frozen !== null && keepRunning([cluster], cluster.frozen),
     sentence: (name) => `The registry of ${name} is frozen, so it cannot fail over.`,
     remedy: ({ cluster }) => endFreeze(cluster),
   },
@@ -362,7 +360,6 @@ const TABLE = {
     find: ({ cluster: { pause } }) => pause !== null && { detail: `${pause.by}: ${pause.why}` },
     sentence: (name) => `Switches of ${name} are paused, so it cannot fail over.`,
     remedy: ({ cluster }) => resume(cluster),
-    note: 'First ask whether the work is done.',
   },
   'node-waits': {
     of: 'node',
@@ -475,12 +472,14 @@ export const PROBLEMS: Readonly<Record<ProblemCode, ProblemRow>> = TABLE
 export const PROBLEM_CODES = Object.keys(TABLE) as readonly ProblemCode[]
 
 /** EL13: without its arbiter, a master needs its whole sync set, and after a restart every node. */
-function keepRunning(clusters: readonly ClusterFacts[]): string | null {
+function keepRunning(clusters: readonly ClusterFacts[], ...said: readonly string[]): Found {
   const needed = clusters.flatMap(({ nodes }) => {
     const needsAll = nodes.some(({ waits }) => waits?.kind === 'every-node')
     return nodes.filter(({ up, role }) => up && (needsAll || role === 'master' || role === 'standby'))
   })
-  return needed.length === 0 ? null : `do not stop ${names(needed).join(', ')}: each would cost its member's vote`
+  const warning =
+    needed.length === 0 ? [] : [`do not stop ${names(needed).join(', ')}: each would cost its member's vote`]
+  return { detail: [...said, ...warning].join('; ') || null, mustRun: names(needed) }
 }
 
 /** Its master runs, and is past any restart or recovery. */

@@ -73,7 +73,7 @@ export function findMaster(scene: Scene<InCluster>): Remedy {
 export function restoreFailover(place: InCluster): Remedy {
   if (hasTooFewNodes(place.cluster)) return joinOrBringBack(place.cluster)
   if (place.cluster.policy.syncReplicas === 0) return remedy([decide('network/policies.md')])
-  return ofObstacle(place, place.next) ?? waits(place)
+  return ofObstacle(place, place.next) ?? freeSuccessor(place.cluster, sparesNeeded(place.cluster)) ?? waits(place)
 }
 
 export function replaceMaster(place: InCluster): Remedy {
@@ -120,8 +120,12 @@ function joinOrBringBack({ nodes }: ClusterFacts): Remedy {
 }
 
 /** RG5: a failover needs a successor and, with `required`, a standby for that one. */
+function sparesNeeded({ policy }: ClusterFacts): number {
+  return policy.durability === 'required' ? 2 : 1
+}
+
 function hasTooFewNodes(cluster: ClusterFacts): boolean {
-  return sparesOf(cluster).length < (cluster.policy.durability === 'required' ? 2 : 1)
+  return sparesOf(cluster).length < sparesNeeded(cluster)
 }
 
 /** A master with a wrong chain can be replaced only by a node with the right one, so the other nodes are rebuilt first. Null: its chain is right. */

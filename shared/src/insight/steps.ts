@@ -119,12 +119,12 @@ export function revive(nodes: readonly NodeFacts[]): Remedy {
 }
 
 export function resume({ cluster }: ClusterFacts): Remedy {
-  return remedy([operate(cluster, 'resume')])
+  return remedy([{ ...operate(cluster, 'resume'), undoes: 'pause' }])
 }
 
 /** Somebody had a reason for an eviction, which Baton cannot check. */
 export function endEviction({ cluster }: ClusterFacts, node: string): Remedy {
-  return remedy([decide('operate/operating.md#evict-a-node', [node])], [operate(cluster, 'clear', node)])
+  return remedy([{ ...operate(cluster, 'clear', node), undoes: 'eviction' }])
 }
 
 /** A control plane that any node reaches is well, so the fault is with the other nodes. */

@@ -6,8 +6,8 @@ import type { RegistryEvent, RegistryEventKind } from '../core/mastership/regist
 import { says } from '../formats/messages.ts'
 import type { ClaimEvidence } from '../formats/statements/types.ts'
 
-/** The control plane adds to a grant how long the cluster was without a master, if it has seen that. */
-export type MeasuredEvent = RegistryEvent & { readonly outageMs?: number }
+/** The control plane adds to a grant how long the cluster was without a master. Null: it was away itself, and the claimant may have been too. */
+export type MeasuredEvent = RegistryEvent & { readonly outageMs?: number | null }
 
 export interface Switch {
   /** Number of the event `granted`. */
@@ -56,7 +56,8 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
     const hasFailed = asked?.event === 'master-failed'
     const by = asked === undefined || isSplit || hasFailed || asked.evidence?.kind === 'order' ? null : asked.who
     const from = earlier.find(({ event }) => event === 'granted')?.who ?? null
-    const untilGrant = grant.outageMs ?? (isSplit || hasFailed ? null : claimedOutage(given))
+    const untilGrant =
+      grant.outageMs !== undefined ? grant.outageMs : isSplit || hasFailed ? null : claimedOutage(given)
     const cause = isSplit ? 'split' : hasFailed ? 'ordered' : causeOf(given, grant.why)
     const recovers = cause === 'lost' || cause === 'restart-recovery'
     const later = recovers ? log.slice(0, index).reverse() : []

@@ -9,8 +9,8 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { NodeId } from '@baton/shared/base/ids'
 import { parse } from 'smol-toml'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { replaceArbiterNode } from '../../../node-runtime/src/cli/owner/replace-arbiter-node.ts'
 import { type CometbftInitOptions, cometbftInit } from '../../../node-runtime/src/cli/run/cometbft-init.ts'
-import { replaceHost } from '../../../node-runtime/src/cli/run/cometbft-replace-host.ts'
 import { addShare } from '../../../node-runtime/src/cli/run/cometbft-shares.ts'
 import { configCheck } from '../../../node-runtime/src/cli/run/config-check.ts'
 import { riskySettings } from '../../../node-runtime/src/daemon/engines/cometbft/chain-support.ts'
@@ -196,16 +196,16 @@ test('[RL8] the firewall rules of a validator have the port between its daemons'
 })
 
 test.each([
-  ['has no node n4', 'n4', {}],
+  ['has no arbiter node n4', 'n4', {}],
   ['is that of n1', 'n1', {}],
   ['each node starts its own daemon', 'n2', { daemon: 'd2' }],
   ['neither a host name', 'n2', { host: 'c d' }],
   ['only 0 of the 3 nodes answer', 'n2', {}],
-])('[MJ1] `replace-host` writes nothing, and the error says: %s', async (why, node, options) => {
+])('[MJ1] `node replace` writes nothing, and the error says: %s', async (why, node, options) => {
   await init()
   const url = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
   const usual = { config: join(path, 'out/nodes/n1/baton.toml'), host: 'd.example.org', out: join(path, 'next'), url }
-  await expect(replaceHost(node, { ...usual, ...options, yes: true })).rejects.toThrow(why)
+  await expect(replaceArbiterNode(node as NodeId, { ...usual, ...options, genesis: '', cluster: 'validator', reason: 'lost', yes: true })).rejects.toThrow(why)
   expect(existsSync(join(path, 'next'))).toBe(false)
 })
 

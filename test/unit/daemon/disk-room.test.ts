@@ -112,7 +112,7 @@ test('[LM7] status, gauge and alert give the days that are left, and what is not
     state: 'unknown',
     freeBytes: null,
     gauge: null,
-    alerts: expect.stringMatching(/^disk-watch-stuck/),
+    alerts: expect.stringMatching(/^upkeep-stuck.*free space/),
   })
 })
 

@@ -190,13 +190,17 @@ describe('a returning master', () => {
     expect(awaitedAfterMeeting(bench, B)).toEqual([B])
   })
 
-  test('[RG2] reads no log outside its required set', () => {
+  test('[RG2] reads a longer log outside its required set, but only after the required ones', () => {
     const bench = putBack()
     const log = bench.log(A)
-    bench.step(A, { kind: 'return', required: required(2, 40, [A]) })
+    bench.step(A, { kind: 'return', required: required(2, 40, [A, C]) })
     bench.follow(B, 2, A)
-    expect(awaitedAfterMeeting(bench, B)).toEqual([])
+    expect(awaitedAfterMeeting(bench, B)).toEqual([C])
     expect(bench.log(A)).toEqual(log)
+    bench.step(A, { kind: 'return', required: required(2, 40, [A]) })
+    expect(awaitedAfterMeeting(bench, B)).toEqual([])
+    expect(bench.log(A)).toEqual(bench.log(B))
+    expect(bench.log(A).length).toBeGreaterThan(log.length)
   })
 })
 

@@ -39,7 +39,7 @@ describe('the claim of a restarted process', () => {
     const { registry } = recovering()
     expect(registry).toMatchObject({ epoch: 2, master: B, syncSet: [B], lastGrant: { recovering: true } })
     expect(registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [A, B], lengths: [{ node: A, length: 10 }] },
+      lastClean: { token: token(1), syncSet: [A, B], lengths: [A, B].map((node) => ({ node, length: 10 })) },
     })
   })
 

@@ -172,7 +172,6 @@ function networkTerms<Args extends unknown[], Given extends OptionValues>(comman
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
     )
     .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 1}')
-    .option('--rules <version>', 'version of the ledger rules; a new network can have only the newest', '4')
 }
 
 function whereabouts<Args extends unknown[], Given extends OptionValues>(command: Command<Args, Given>) {

@@ -19,6 +19,7 @@ import {
   SECRETS_FILE,
   secretsText,
   variablesIn,
+  WRANGLER,
   type WranglerOptions,
 } from '../../operator/control-plane/wrangler-config.ts'
 import { FOUNDING_FILE, readFounding } from '../../operator/network/founding/founding.ts'
@@ -86,8 +87,8 @@ export async function write(folder: string, options: Options['controlPlane']['wr
   else {
     const deploy =
       key === null
-        ? `\`npx wrangler deploy\` there.${isNew && name === undefined ? ' The first deploy needs the key: repeat this command with --authority-key.' : ''}`
-        : `\`npx wrangler deploy --secrets-file ${SECRETS_FILE}\` there, and then delete that file. Keep the authority's key itself offline: a lost control plane needs it.`
+        ? `\`npx ${WRANGLER} deploy\` there.${isNew && name === undefined ? ' The first deploy needs the key: repeat this command with --authority-key.' : ''}`
+        : `\`npx ${WRANGLER} deploy --secrets-file ${SECRETS_FILE}\` there, and then delete that file. Keep the authority's key itself offline: a lost control plane needs it.`
     print(`${folder} has Baton ${VERSION}: ${written.join(', ')} written. Deploy it with ${deploy}`)
     if (key === null)
       print(`Or run it on a host of your own: baton control-plane run ${shellWord(folder)} --authority-key FILE`)

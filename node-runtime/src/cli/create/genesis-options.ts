@@ -1,21 +1,21 @@
 /** Reads the options that become policies in genesis. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import { type ClusterPolicy, TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { ClusterTerms, NetworkTerms } from '../../operator/network/new-genesis.ts'
 import { readText } from '../../platform/text/read-text.ts'
 import type { Options } from './commands.ts'
 
 type InitOptions = Options['network']['init']
-type NetworkTermOptions = Pick<InitOptions, 'rules' | 'preferredSite' | 'controlPlaneSite' | 'audit' | 'settings'>
+type NetworkTermOptions = Pick<InitOptions, 'preferredSite' | 'controlPlaneSite' | 'audit' | 'settings'>
 type ClusterTermOptions = Pick<InitOptions, 'preset' | 'durability' | 'policy'>
 
 /** @throws BatonError BAD_REQUEST */
 export function networkTermsOf(options: NetworkTermOptions): NetworkTerms {
-  const { rules, preferredSite, controlPlaneSite, audit, settings } = options
+  const { preferredSite, controlPlaneSite, audit, settings } = options
   return {
-    rules: Number(oneOf('--rules', rules, [String(KNOWN_RULES)])) as RulesVersion,
+    rules: KNOWN_RULES,
     ...(preferredSite === undefined ? {} : { preferredSite }),
     ...(controlPlaneSite === undefined ? {} : { controlPlaneSite }),
     ...(audit === undefined ? {} : { audit: readPart('--audit', audit) }),

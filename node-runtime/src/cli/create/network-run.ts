@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/base/errors'
+import { needWorkerd } from '../../operator/control-plane/workerd.ts'
 import { isOnThisHost } from '../../operator/network/next-steps.ts'
 import { configsIn } from '../../operator/network/node-configs.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
@@ -92,6 +93,7 @@ function controlPlaneOf(folder: string, nodes: readonly NodeConfig[]): readonly 
   const { protocol, port } = new URL(url)
   const controlPlane = join(folder, 'control-plane')
   if (protocol !== 'http:' || !isOnThisHost(url) || !existsSync(controlPlane)) return []
+  needWorkerd()
   const key = join(folder, 'authority/authority.key.json')
   const options = ['--authority-key', key, '--listen', `127.0.0.1:${port || 80}`]
   const args = ['control-plane', 'run', controlPlane, ...options]

@@ -147,7 +147,9 @@ function addRecovery(program: Command): void {
     .option(...YES)
     .option(...GIVE_UP)
     .action(lazy(async () => (await import('./recovery-continue.ts')).continueWithout))
-  const restore = program.command('restore').description('restore a cluster whose registry is an old copy')
+  const restore = program
+    .command('restore')
+    .description('restore a registry that is an old copy; to restore the backup of a node, use `baton rebuild --from`')
   asOperation(restore.command('freeze'))
     .description('freeze the registry: no other node can take over until the nodes have restored it')
     .argument('<cluster>')

@@ -25,6 +25,8 @@ export interface Inventory {
   readonly copies: readonly (Copy & { readonly node: string })[]
   /** The nodes that do not answer. A recovery is the operator's word that they are lost. */
   readonly silent: readonly string[]
+  /** WL4: the cluster keeps the write-ahead log of an engine. */
+  readonly keepsRecords?: boolean
 }
 
 async function survey(client: AuthorityClient, cluster: string): Promise<readonly Surveyed[]> {
@@ -81,6 +83,10 @@ export async function inventoryOf(client: AuthorityClient, own: string): Promise
     ...unasked.map(({ node }) => ({ node, kind: 'archive', heights: null, why }) as const),
   ]
   return {
+    keepsRecords: [
+      ...nodes.map(({ cluster, answer }) => cluster === own && answer?.status.engine?.kind),
+      ...(overview?.clusters.find(({ cluster }) => cluster === own)?.nodes.map(({ engine }) => engine?.kind) ?? []),
+    ].includes('guarded'),
     tips: [...tips.values()],
     copies,
     silent: nodes.flatMap(({ node, answer }) => (answer === null ? node : [])),

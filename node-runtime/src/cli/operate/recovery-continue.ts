@@ -55,7 +55,7 @@ export async function continueWithout(cluster: string, given: OperationOptions):
   })
 }
 
-function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies, tips }: Inventory): string {
+function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies, tips, keepsRecords }: Inventory): string {
   const marked = lastClean === null ? syncSet : [...lastClean.syncSet, ...(lastClean.short ?? [])]
   const away = marked.filter((node) => !tips.some((tip) => tip.node === node))
   const last = reachable(0, copies)
@@ -63,6 +63,11 @@ function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies, tips
     `${cluster} will vote again without what it has lost.`,
     `Blocks at stake: all after block ${last}. If enough members do this, they are given up, with their changes of the members, although clients were told that they are decided.`,
     `Votes at stake: those after block ${last} that only ${away.length === 0 ? '' : `${away.join(', ')} or `}an emptied or old disk had. ${cluster} first adopts those that the other members hold, and may contradict the rest.`,
+    ...(keepsRecords
+      ? [
+          'Its program gets an older or empty log. Nothing is adopted for it, so it may contradict its votes: docs/start/own-consensus.md#after-a-lost-log',
+        ]
+      : []),
     'If the lost nodes can be started again with their disks, do that instead: then nothing is lost.',
   ].join('\n')
 }

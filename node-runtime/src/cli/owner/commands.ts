@@ -43,7 +43,7 @@ export function addCommands(program: Command) {
 }
 
 function addNode(program: Command) {
-  const node = program.command('node').description('manage nodes: list, certify, revoke, evict, clear')
+  const node = program.command('node').description('list, replace, certify and revoke nodes')
   const list = node
     .command('list')
     .description('list the nodes of the network with role, site, state and expiry of the certificate')
@@ -68,15 +68,39 @@ function addNode(program: Command) {
     .addOption(period('--renew-for <time>', 'how long the node may renew it', '5y'))
     .option('--json', 'print one JSON object')
   certify.action(lazy(async () => (await import('./node-certify.ts')).nodeCertify))
-  signed(node.command('rename-site'))
-    .description('sign a certificate that names a new site for the node')
-    .argument('<site>', 'new site of the node')
-    .requiredOption('--certificate <file>', 'current certificate of the node')
-    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
-    .addOption(period('--valid-for <time>', 'how long the certificate is valid', '1y'))
-    .addOption(period('--renew-for <time>', 'how long the node may renew it', '5y'))
+  const replace = signed(node.command('replace'))
+    .description(
+      'replace a lost host; ends its key, and writes the file with which a new host joins under the same name',
+    )
+    .argument('<node>', 'name of the lost node')
+    .requiredOption('--cluster <name>', 'cluster of the owner')
+    .requiredOption('--out <file>', 'new secret file, for `baton join --token-file` on the new host')
+    .option(
+      '--host <name>',
+      'the new host, needed for an arbiter node; HOST:PORT for other ports than those from 7100 on',
+    )
+    .option(
+      '--config <file>',
+      'for an arbiter node: the TOML file of a node that remains, in its folder or a copy of it',
+    )
+    .option(
+      '--daemon <name>',
+      "where a validator's daemons run apart: that of the lost node, as in `cometbft init --daemons`",
+    )
+    .option('--site <name>', 'site of the new host (default: that of the lost one)')
+    .option('--reason <text>', 'reason, which is public', 'the host was replaced')
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL, or the context)')
+    .option(
+      '--url <address>',
+      'for an arbiter node: API address of a node that remains; repeat it for each (default: from --config)',
+      collect,
+    )
+    .option('--force', 'also if the node still runs, as on a compromised host')
+    .option(...GIVE_UP)
+    .option(...DRY_RUN)
+    .option(...YES)
     .option('--json', 'print one JSON object')
-    .action(lazy(async () => (await import('./node-rename-site.ts')).nodeRenameSite))
+  replace.action(lazy(async () => (await import('./node-replace.ts')).nodeReplace))
   const revoke = revoking(node.command('revoke'))
     .description(
       'revoke the key of a node permanently; with --join-token, revoke a join token and all nodes that joined with it',
@@ -109,7 +133,7 @@ function addNode(program: Command) {
     .option(...DRY_RUN)
     .option(...YES)
   send.action(lazy(async () => (await import('./node-send.ts')).noticeSend))
-  return { list, certify, revoke, replaceKey, send }
+  return { list, certify, replace, revoke, replaceKey, send }
 }
 
 function addToken(program: Command) {

@@ -1,16 +1,7 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
 import { GIVE_UP } from '../give-up.ts'
-import {
-  collect,
-  duration,
-  lazy,
-  OWNER_KEY_OPTION,
-  type ParsedOptions,
-  signerHelp,
-  takingJoinToken,
-  wholeNumber,
-} from '../options.ts'
+import { collect, duration, lazy, type ParsedOptions, takingJoinToken, wholeNumber } from '../options.ts'
 import { addRun } from './run-options.ts'
 
 export const HEADING = 'Run a node:'
@@ -165,8 +156,11 @@ function addCompact(program: Command) {
 function addRebuild(program: Command) {
   const command = program
     .command('rebuild')
-    .description('execute every block again on a node whose results differ from the network; stop the node first')
+    .description(
+      "put a node's database aside, so that it gets the chain again from its peers or from a backup; stop the node first",
+    )
     .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--from <backup>', 'verify this backup of the node, and restore it')
     .option('--yes', 'do not ask for confirmation')
     .option(...GIVE_UP)
     .option('--json', 'print one JSON object')
@@ -273,30 +267,6 @@ function addCometbft(program: Command) {
   onNode('restart')
     .description('end the CometBFT process of a running node, which starts it again; a master hands over if it can')
     .action(lazy(async () => (await import('./cometbft-process.ts')).restart))
-  const replaceHost = group
-    .command('replace-host')
-    .description('write the folder for a host that takes the place of a lost one, and end the key of the lost host')
-    .argument('<node>', 'name of the lost node; the new host keeps it')
-    .requiredOption('--host <name>', 'the new host; HOST:PORT for other ports than those from 7100 on')
-    .requiredOption('--config <file>', 'the TOML file of a node that remains, in its folder or a copy of it')
-    .option(...OWNER_KEY_OPTION)
-    .option('--signer-command <command>', signerHelp('--owner-key'))
-    .option(
-      '--owner-changes <file>',
-      'file written by `baton owner rotate-key`; needed if the owner key is newer than genesis',
-    )
-    .option('--daemon <name>', 'where daemons run apart: that of the lost node, as in `init --daemons`')
-    .option('--site <name>', 'site of the new host (default: the name of the node)')
-    .option(
-      '--url <address>',
-      'API address of a node that remains; repeat it for each (default: from the TOML file)',
-      collect,
-    )
-    .option('--out <folder>', 'new folder to write (default: the name of the node)')
-    .option('--force', 'also if the node still runs, as on a compromised host')
-    .option('--yes', 'do not ask for confirmation')
-    .option('--json', 'print one JSON object')
-  replaceHost.action(lazy(async () => (await import('./cometbft-replace-host.ts')).replaceHost))
   const split = group
     .command('split')
     .description("split a validator's key into shares, one file for each node; run it where the backup of the key is")
@@ -352,5 +322,5 @@ function addCometbft(program: Command) {
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print one JSON object')
   fork.action(lazy(async () => (await import('./cometbft-chains.ts')).fork))
-  return { init, adopt, stop, replaceHost, split, addShare, release, state, fork }
+  return { init, adopt, stop, split, addShare, release, state, fork }
 }

@@ -108,7 +108,9 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   }
   const voting = () => {
     const engines = reports()
-    return engines.length === 0 ? undefined : votingOf(engines, state().election.own?.node ?? null)
+    const { own, peers: heard } = state().election
+    const leads = isLeading(state()) || (own !== null && heard.get(own.node)?.heartbeat?.role === 'master')
+    return engines.length === 0 ? undefined : votingOf(engines, own?.node ?? null, leads)
   }
   const signsNothing = () => (signing === undefined ? null : engine.heldBack())
   watchEngine(node, { behind: () => engine.behind(), signsNothing, report, voting })

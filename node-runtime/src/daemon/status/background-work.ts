@@ -8,8 +8,26 @@ import { ALERTS } from '@baton/shared/insight/alerts'
 import type { NodeBase } from '../node-base.ts'
 import type { Alerts } from './alerts.ts'
 
-/** Each has a row `…-stuck` in the table of alerts. */
-export type Work = StuckCode extends `${infer Name}-stuck` ? Name : never
+/** These share the alert `upkeep-stuck`. Each text says what follows from the failure. */
+const UPKEEP = {
+  scan: 'the stored blocks cannot be checked for damage',
+  index: 'the index of transactions does not grow, so searches miss transactions',
+  'disk-watch': 'the free space of the disk is not known, so nothing warns before it is full',
+  checkpoint: 'the journal of the database is not emptied, so it grows and commits become slower',
+  'engine-list': 'the list of the nodes that have an engine cannot be stored, so a restart would forget it',
+  availability: 'the record of availability cannot be saved, so a restart loses its newest part',
+} as const
+
+/** All others have a row `…-stuck` of their own in the table of alerts. */
+export type Work = keyof typeof UPKEEP | Exclude<StuckCode extends `${infer Name}-stuck` ? Name : never, 'upkeep'>
+
+function isUpkeep(work: Work): work is keyof typeof UPKEEP {
+  return Object.hasOwn(UPKEEP, work)
+}
+
+function codeOf(work: Work): StuckCode {
+  return isUpkeep(work) ? 'upkeep-stuck' : `${work}-stuck`
+}
 
 /** @param why what keeps the work from going on; null: it goes on, or is done */
 export type NoteObstacle = (why: string | null, cause?: Cause) => void
@@ -29,10 +47,10 @@ export class BackgroundWork {
   constructor({ clock, alerts, status }: Pick<NodeBase, 'clock' | 'status'> & { readonly alerts: Alerts }) {
     this.#now = clock.now
     alerts.watchAll(() =>
-      this.stuck().map(({ work, why }) => ({ code: `${work}-stuck`, why, cause: this.#obstacles.get(work)?.cause })),
+      this.stuck().map(({ work, why }) => ({ code: codeOf(work), why, cause: this.#obstacles.get(work)?.cause })),
     )
     status('stuck', () => this.stuck())
-    status('pendingAlerts', () => [...this.#obstacles.keys()].map((work) => `${work}-stuck`))
+    status('pendingAlerts', () => [...this.#obstacles.keys()].map(codeOf))
   }
 
   note(work: Work, why: string | null, cause?: Cause): void {
@@ -52,7 +70,7 @@ export class BackgroundWork {
       .map(([work, { since, why }]) => ({
         work,
         forMs: Math.round(now - since),
-        why: `${ALERTS[`${work}-stuck`].effect}: ${why}`,
+        why: `${isUpkeep(work) ? UPKEEP[work] : ALERTS[codeOf(work)].effect}: ${why}`,
       }))
       .filter(({ forMs }) => forMs >= LIMITS.stuckAfterMs)
   }

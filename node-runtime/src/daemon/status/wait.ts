@@ -109,9 +109,11 @@ function ofRecovery(
   const leftMs = Math.max(stillSince, election.awakeSince) + config.election.recoverAfterMs - now
   return {
     ...forNodes('recovery', state, [...new Set([...missingLogs(state), ...unheardPromises(state)])]),
-    ...(horizon === null ? {} : { height: horizon + 1 }),
+    ...(horizon === null || config.keepsRecords ? {} : { height: horizon + 1 }),
     ...(awaitsFallback(state, now) ? { fallbackMs: Math.max(0, Math.ceil(leftMs)) } : {}),
-    ...(isVoter(state) && faultsTolerated(votersNow(state).length) === 0 ? { isNeeded: true } : {}),
+    ...(config.keepsRecords || (isVoter(state) && faultsTolerated(votersNow(state).length) === 0)
+      ? { isNeeded: true }
+      : {}),
     ...(lastClean(state)?.syncSet.length === 0 ? { hasNoLog: true } : {}),
   }
 }

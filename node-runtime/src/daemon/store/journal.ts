@@ -12,13 +12,41 @@
  * The database itself needs no repair. SQLite removes pages from the journal only when they are in the database and its fsync has succeeded, and a
  * new process copies the whole journal again.
  */
-import { closeSync, existsSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
+import { closeSync, existsSync, fsyncSync, openSync, readSync, statSync, writeSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError, messageOf } from '@baton/shared/base/errors'
 import { isDiskFull } from '../../platform/files/storage-error.ts'
 
 /** Bytes read and written at once. */
 const CHUNK_BYTES = 1024 * 1024
+
+/** The byte in the header of a database that says which kind of journal it has. */
+const FORMAT = { at: 18, withoutWal: 1 }
+
+/**
+ * SQLite applies any journal that lies beside a database, also that of another one, and the result can look valid. A backup is written in the format
+ * without such a journal, and a node changes that before it creates one. So a journal beside that format is foreign.
+ * @throws BatonError STORAGE_DAMAGED
+ */
+export function refuseForeignJournal(database: string): void {
+  if (!statSync(`${database}-wal`, { throwIfNoEntry: false })?.size || !existsSync(database)) return
+  const format = Buffer.alloc(1)
+  const file = openSync(database, 'r')
+  try {
+    readSync(file, format, 0, 1, FORMAT.at)
+  } finally {
+    closeSync(file)
+  }
+  if (format[0] !== FORMAT.withoutWal) return
+  throw new BatonError(
+    'STORAGE_DAMAGED',
+    `${database} is a backup, but the journal beside it belongs to another database`,
+    {
+      why: 'the two together would give a wrong state',
+      remedy: 'restore the backup with `baton rebuild --from BACKUP`, which puts these files aside',
+    },
+  )
+}
 
 /**
  * Call it before SQLite opens the database at this path. After a failure it may be called again.

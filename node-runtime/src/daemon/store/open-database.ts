@@ -8,7 +8,7 @@ import { makeFolder } from '../../platform/files/make-folder.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
 import { syncFolder } from '../../platform/files/whole-output.ts'
 import { DEFAULT_LIMITS } from '../../platform/memory-budget.ts'
-import { rewriteJournal } from './journal.ts'
+import { refuseForeignJournal, rewriteJournal } from './journal.ts'
 import { DATABASE_FILE, migrate } from './schema.ts'
 
 /** How long to wait for another program that has locked the database, such as a backup or `sqlite3`. After a crash, every reader locks it for a moment. */
@@ -46,6 +46,7 @@ export function openDatabase(folder: string, cacheKiB?: number): OpenDatabase {
  */
 export function openDurable(folder: string, file: string, prepare: (database: DatabaseSync) => void): DatabaseSync {
   const path = join(folder, file)
+  refuseForeignJournal(path)
   rewriteJournal(path)
   const database = new DatabaseSync(path, { timeout: LOCKED_MS })
   try {

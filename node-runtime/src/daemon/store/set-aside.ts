@@ -42,11 +42,15 @@ export function requireRoomAside(folder: string): void {
   })
 }
 
+export function hasDatabaseFiles(folder: string): boolean {
+  return DATABASE_FILES.some((file) => existsSync(join(folder, file)))
+}
+
 /** @throws BatonError BAD_REQUEST when there is neither a database nor a journal, or no room for them, DATA_FOLDER_IN_USE while the node runs */
 export function lockForAside(folder: string): FolderLock {
-  if (!DATABASE_FILES.some((file) => existsSync(join(folder, file)))) {
+  if (!hasDatabaseFiles(folder)) {
     throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`, {
-      remedy: `go on without this step: start the node, or first copy the ${DATABASE_FILE} of a backup there`,
+      remedy: 'go on without this step: start the node, or restore a backup with --from',
     })
   }
   requireRoomAside(folder)

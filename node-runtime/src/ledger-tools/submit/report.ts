@@ -26,6 +26,8 @@ export class Report {
     else this.#tally.refused += 1
     if (this.#json) printJson({ ...placeOf(line), ...receipt })
     else if (!receipt.ok) this.#tell(`${nameOf(line)} refused: ${receipt.code}: ${told ?? receipt.why}`)
+    else if (this.#tally.total === 1)
+      process.stderr.write(`${CLEAR}transaction ${receipt.id} is in block ${receipt.height}\n`)
   }
 
   /** An earlier run has executed the line, or the ledger its reference. */

@@ -24,6 +24,7 @@ import { ARCHIVE_ID_FILE } from '../../daemon/chain/archive/identity.ts'
 import { MANIFEST_FILE, SERIES_FILE } from '../../daemon/chain/retention/backup-note.ts'
 import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
 import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
+import { refuseForeignJournal } from '../../daemon/store/journal.ts'
 import { keepNextHeader } from '../../daemon/store/next-header.ts'
 import { promiseTable } from '../../daemon/store/promise-table.ts'
 import { openReadOnlyChain } from '../../daemon/store/read-only-chain.ts'
@@ -78,6 +79,7 @@ export function requireReadable(folder: string): void {
       })
     }
   }
+  for (const name of DATABASES) refuseForeignJournal(join(folder, name))
 }
 
 export function hasJournal(folder: string): boolean {
@@ -155,6 +157,14 @@ function committedHeader(running: string, height: Height): DecidedHeader | null 
 export function markAsOld(folder: string, why: string): void {
   using database = new DatabaseSync(join(folder, DATABASE_FILE))
   promiseTable(database, folder).set({ kind: 'resync', needed: true, why })
+}
+
+/** Lets `refuseForeignJournal` recognize the databases of a backup. */
+export function endJournals(folder: string): void {
+  for (const path of DATABASES.map((name) => join(folder, name)).filter(existsSync)) {
+    using database = new DatabaseSync(path)
+    database.exec('PRAGMA journal_mode = DELETE')
+  }
 }
 
 function requireWhole(from: string, copy: string, redo: RedoFiles): void {

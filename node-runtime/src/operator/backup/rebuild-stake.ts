@@ -1,5 +1,6 @@
 /** RT10: asks the peers of a stopped node, and its archives, whether they have what its database has. It uses the node's own key and the peers' ports, because an API may be closed. */
 
+import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
@@ -12,6 +13,8 @@ import { archivesOf } from '../../daemon/chain/copies/places.ts'
 import { StoredCopy } from '../../daemon/chain/copies/stored-copy.ts'
 import { askPeer } from '../../daemon/links/transport/outbound.ts'
 import { knownPeers } from '../../daemon/membership/signed-addresses.ts'
+import { refuseForeignJournal } from '../../daemon/store/journal.ts'
+import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
@@ -36,18 +39,22 @@ export interface RebuildStake {
 
 const ANSWER_BYTES = 65_536
 
-export async function rebuildStake(config: NodeConfig): Promise<RebuildStake> {
+/** @param backup the folder whose database will take its place */
+export async function rebuildStake(config: NodeConfig, backup?: string): Promise<RebuildStake> {
   const peers = await askPeers(config)
+  using restored = backup === undefined ? null : new StoredCopy(backup)
   try {
+    refuseForeignJournal(join(config.dataFolder, DATABASE_FILE))
     using own = new StoredCopy(config.dataFolder)
-    return await stakeOf(own, config, peers)
+    const kept = restored && (await own.sharedWith(restored.heights, (height) => restored.hashAt(height)))
+    return await stakeOf(own, config, peers, kept)
   } catch (error) {
     // It may have any block. Only a whole log is known to reach as far.
     const vouches = peers.running.some(
       ({ cluster, hasLog }) => hasLog && (cluster === config.cluster || !peers.hasPeerInCluster),
     )
     const told = [`its database cannot be read (${messageOf(error)})`, ...peers.told]
-    return { blocks: vouches ? [] : [{ from: 1, to: Infinity }], votes: [], told }
+    return { blocks: vouches ? [] : [{ from: (restored?.heights.to ?? 0) + 1, to: Infinity }], votes: [], told }
   }
 }
 
@@ -55,11 +62,12 @@ async function stakeOf(
   own: StoredCopy,
   config: NodeConfig,
   { running, told, hasPeerInCluster }: Awaited<ReturnType<typeof askPeers>>,
+  inBackup: Span | null,
 ): Promise<RebuildStake> {
   if ((own.genesis ?? genesisHash(sha256, config.genesis)) !== genesisHash(sha256, config.genesis))
     return { blocks: [], votes: [], told }
   const note = readCopiesNote(config.dataFolder)
-  const staying: (Span | null)[] = []
+  const staying = [inBackup]
   const shrinking: Span[] = []
   // Only a peer with a whole log shows from which height on an order has given up blocks.
   let left = note.left === 'ordered' && !running.some(({ hasLog }) => hasLog) ? undefined : note.left

@@ -10,7 +10,7 @@ import { DATABASE_FILE, IS_BACKUP } from '../../daemon/store/schema.ts'
 import { StoredFolder } from '../../daemon/store/stored-folder.ts'
 import { isDamaged, storageError } from '../../platform/files/storage-error.ts'
 import { writeNewFolder } from '../../platform/files/write-files.ts'
-import { copyDataFolder, markAsOld, requireReadable } from './data-folder.ts'
+import { copyDataFolder, endJournals, markAsOld, requireReadable } from './data-folder.ts'
 import { type Manifest, writeManifest } from './manifest.ts'
 
 /**
@@ -46,6 +46,7 @@ async function fill(folder: string, data: string, progress: CopyProgress, mayBeI
   // The node will promise more after this moment.
   markAsOld(folder, `${IS_BACKUP} of ${time}`)
   forgetArchive(folder)
+  endJournals(folder)
   using copy = new StoredFolder(folder)
   return await writeManifest(folder, { node: copy.owner()?.node ?? null, height: copy.chain.tip(), time }, names)
 }

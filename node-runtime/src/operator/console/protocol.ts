@@ -26,4 +26,6 @@ export interface LocalOverview extends Overview {
   readonly demo: boolean
   /** Why the control plane did not answer the server; null if it did, or was not asked. */
   readonly controlPlaneError: string | null
+  /** Tokens that the control plane no longer accepts, each with its reason. */
+  readonly refusedTokens: readonly { readonly cluster: string; readonly message: string }[]
 }

@@ -7,8 +7,8 @@ import { SecretsWatch } from '../../api/access/secrets-watch.ts'
 import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { whyNotWritable } from '../../platform/files/writable.ts'
+import { getText } from '../../platform/http/get-text.ts'
 import { stopStep } from '../../platform/program/end-process.ts'
-import { USER_AGENT } from '../../platform/program/version.ts'
 import { formatAddress } from '../../platform/sockets/address.ts'
 import { entranceFiles } from '../../platform/sockets/open-files.ts'
 import { bundledWorker } from './bundled-worker.ts'
@@ -157,12 +157,9 @@ function crowdingLog(log: Log): (address: string) => void {
 
 /** @throws BatonError with the code and remedy of the Worker, for example when the key is not that of genesis */
 async function health(port: number): Promise<{ readonly network: string; readonly genesis: string }> {
-  const answer = await fetch(`http://127.0.0.1:${port}/healthz`, {
-    headers: USER_AGENT,
-    signal: AbortSignal.timeout(START_MS_MAX),
-  })
-  const body = (await answer.json()) as Record<string, string>
-  if (answer.ok) return body as never
+  const answer = await getText(`127.0.0.1:${port}`, '/healthz', START_MS_MAX)
+  const body = JSON.parse(answer.body) as Record<string, string>
+  if (answer.status === 200) return body as never
   const code = isErrorCode(body.error) ? body.error : 'INTERNAL'
   throw new BatonError(code, body.message ?? '', body.remedy === undefined ? {} : { remedy: body.remedy })
 }

@@ -7,6 +7,8 @@ import { GENESIS_FILE, MAIN_MODULE } from './worker-modules.ts'
 
 /** For `wrangler deploy --secrets-file`. The ending keeps it out of git. */
 export const SECRETS_FILE = 'secrets.key.json'
+/** With the tag, an old Node gets an error. Without it, npx takes an old wrangler that cannot deploy this Worker. */
+export const WRANGLER = 'wrangler@latest'
 /** Limit of the platform for the name of a Worker. */
 const NAME_CHARACTERS_MAX = 63
 
@@ -22,6 +24,8 @@ export interface WranglerOptions extends Whereabouts {
   readonly authorityUrl: string
   /** Name of a Worker that exists; default: chosen by the other two. */
   readonly name?: string | undefined
+  /** A few minutes of three nodes fit the free plan. */
+  readonly isTrial?: boolean
 }
 
 export function secretsText(authorityKeyJwk: string): string {
@@ -35,12 +39,18 @@ export function localAddressOf(authorityUrl: string): { readonly ip: string; rea
   return { ip: bareHost(hostname), port: Number(port || 80) }
 }
 
+const PAID_PLAN = `# This is the default of the paid plan. The free plan refuses the setting, and so the deploy.
+[limits]
+cpu_ms = 30_000
+
+`
+
 export function wranglerConfig(options: WranglerOptions): string {
   const { network, location, jurisdiction } = options
   const { name, domain } = placeOf(options)
   const local = localAddressOf(options.authorityUrl)
-  return `# The control plane of network ${network}. The account needs the plan Workers Paid. Run in this folder:
-#   npx wrangler deploy --secrets-file FILE
+  return `# The control plane of network ${network}. The account needs the plan Workers Paid. Run in this folder, with Node 22 or newer:
+#   npx ${WRANGLER} deploy --secrets-file FILE
 # Only the first deploy needs FILE, which has the authority's key. After baton network init, it is ../authority/${SECRETS_FILE}.
 
 # Keep the name: a new one makes a new, empty control plane.
@@ -50,7 +60,7 @@ compatibility_date = "${COMPATIBILITY_DATE}"
 send_metrics = false
 ${domain === null ? '' : `# The nodes use this address. Its domain must be in your Cloudflare account.\nroutes = [{ pattern = "${domain}", custom_domain = true }]\n`}${local === null ? '' : `\n# For npx wrangler dev, which reads the key from .dev.vars.\n[dev]\nip = "${local.ip}"\nport = ${local.port}\n`}
 [vars]
-# Alerts are posted to ALERT_WEBHOOK, signed with the secret ALERT_WEBHOOK_SECRET of 16 characters or more.
+# Alerts are posted to ALERT_WEBHOOK, signed with the secret ALERT_WEBHOOK_SECRET of 16 characters or more. Add that name to \`required\` below.
 # ALERT_WEBHOOK = "https://alerts.example.org/baton"
 # Where the registries are kept. Choose before the first deploy: a later hint moves nothing, and another jurisdiction is refused.
 ${location === undefined ? '# LOCATION_HINT = "weur"' : `LOCATION_HINT = "${location}"`}
@@ -59,11 +69,7 @@ ${options.name === undefined ? `# The JURISDICTION of the first deploy, or "none
 [secrets]
 required = ["AUTHORITY_KEY"]
 
-# This is the default of the paid plan. The free plan refuses the setting, and so the deploy.
-[limits]
-cpu_ms = 30_000
-
-# By default, a registry that is busy would keep its old code and key for five minutes.
+${options.isTrial ? '' : PAID_PLAN}# By default, a registry that is busy would keep its old code and key for five minutes.
 [durable_objects.code_update_strategy]
 mode = "immediate"
 

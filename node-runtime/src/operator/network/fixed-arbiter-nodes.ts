@@ -11,7 +11,7 @@ import { presentKey } from '@baton/shared/trust/arbiter-keys'
 import type { Trust } from '@baton/shared/trust/authority-keys'
 
 const REMEDY =
-  'the arbiter nodes of a cluster are fixed when the network is created. To replace a lost host, give its name to the new host, and let the owner announce the new key (baton node replace-key)'
+  'the arbiter nodes of a cluster are fixed when the network is created. To replace a lost host, let the owner run baton node replace'
 
 /** @throws BatonError BAD_REQUEST when the nodes of the cluster are its arbiter */
 export function checkMayJoin(genesis: Pick<Genesis, 'clusters'>, cluster: string): void {

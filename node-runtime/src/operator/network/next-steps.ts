@@ -2,7 +2,7 @@ import { describePlace } from '@baton/shared/insight/control-plane-site'
 import { isLoopback } from '../../platform/sockets/address.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
 import { formatTable } from '../../platform/text/table.ts'
-import { SECRETS_FILE } from '../control-plane/wrangler-config.ts'
+import { SECRETS_FILE, WRANGLER } from '../control-plane/wrangler-config.ts'
 import type { NetworkFiles } from './init.ts'
 import { CONTEXT_FILE } from './new-context.ts'
 
@@ -38,7 +38,7 @@ export function nextSteps({ genesis, nodes, contextFile }: NetworkFiles, place: 
   const controlPlane = (url: string) => [
     `Start the control plane. ${isOptional ? 'The network also runs without it, because every cluster is its own arbiter. ' : ''}Either at Cloudflare:`,
     `       cd ${inFolder('control-plane')}`,
-    `       npx wrangler deploy --secrets-file ../authority/${SECRETS_FILE}`,
+    `       npx ${WRANGLER} deploy --secrets-file ../authority/${SECRETS_FILE}`,
     '     or on a host of your own:',
     `       baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
     ...(isOnThisHost(url) ? [] : ['     with its TLS certificate in that folder, as tls.pem and tls.key.']),

@@ -51,7 +51,7 @@ export function siblingConfigText(
     ...addresses,
     ...(sibling.api.files.tokens !== undefined && { api: { ...written.api, tokens: TOKENS_FILE.path } }),
     election: { ...written.election, priority, noFailover: undefined },
-    engine: { ...written.engine, ...engine },
+    ...(written.engine && { engine: { ...written.engine, ...engine } }),
     peers: [{ node: sibling.node, cluster, address: advertise.peer }, ...others],
   }
   return `# Baton node ${node}, with the settings of ${sibling.node}. Check it with: baton config check baton.toml\n${stringify(settings)}\n`

@@ -86,6 +86,16 @@ export function controlPlaneLines(overview: Overview): readonly string[] {
   ]
 }
 
+/** A cluster whose nodes are all at one site has no choice, and `baton network check` says what that risks. */
+export function oneSiteLines({ clusters }: Overview): readonly string[] {
+  return clusters.flatMap(({ cluster, nodes }) => {
+    const syncSet = nodes.filter(({ role }) => role === 'master' || role === 'standby')
+    const [site, other] = sitesOf(syncSet)
+    if (syncSet.length < 2 || site === undefined || other !== undefined || sitesOf(nodes).length < 2) return []
+    return `Master and standby of ${cluster} are both at site ${site}, so the loss of that site would need a recovery.`
+  })
+}
+
 const DAY_MS = 86_400_000
 
 function timeOf(at: number, now: number): string {

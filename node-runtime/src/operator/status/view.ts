@@ -22,6 +22,7 @@ import {
   chainLine,
   chainOf,
   controlPlaneLines,
+  oneSiteLines,
   policyLines,
   splitIn,
   voteShareLines,
@@ -121,12 +122,13 @@ export function headLines(diagnosis: Diagnosis, statuses: readonly NodeStatus[])
   // An outage is more urgent than a switch that is over.
   const isOver = diagnosis.problems.every(({ severity }) => severity === 'risk' || severity === 'notice')
   const switches = isOver ? takeoverTexts(diagnosis.overview, DIAGNOSIS_TEXTS, span).map(plain) : []
-  const unprotected = diagnosis.problems.filter((one) => one.code === 'no-failover' && one !== cause)
-  if (switches.length > 0) switches.push(...unprotected.map(problemLine))
+  const unprotected =
+    switches.length > 0 ? diagnosis.problems.filter((one) => one.code === 'no-failover' && one !== cause) : []
+  const after = [...unprotected.map(problemLine), ...oneSiteLines(diagnosis.overview), ...switches]
   // SG10: whether the validator votes comes first, whatever else is wrong.
   return diagnosis.validator === undefined
-    ? [...switches, ...diagnosisLines(diagnosis, effect)]
-    : [...effect, ...switches, ...diagnosisLines(diagnosis, [])]
+    ? [...diagnosisLines(diagnosis, effect), ...after]
+    : [...effect, ...diagnosisLines(diagnosis, []), ...after]
 }
 
 /** Names the nodes only if they differ. */

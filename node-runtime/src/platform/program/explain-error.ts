@@ -274,8 +274,8 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'ask the owner for a new token: baton token create --uses COUNT',
   },
   NODE_EXISTS: {
-    why: 'the cluster already has a node of this name, and a join token cannot replace a node',
-    remedy: 'join under another name, or ask the owner to certify the new key: baton node certify',
+    why: 'the cluster already has a node of this name, and this join token does not replace it',
+    remedy: 'join under another name, or ask the owner to run baton node replace for that name',
   },
   CERTIFICATE_REVOKED: {
     why: 'the owner of the cluster has revoked the certificate of this node',

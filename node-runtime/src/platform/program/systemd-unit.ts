@@ -23,25 +23,27 @@ export interface UnitOptions {
 /** The folder below which systemd keeps the state of services. */
 const STATE = '/var/lib/'
 
+const RUN = 'baton run --stop-wait 60s --config'
+
 const NODE = {
-  // Above the node's own limits, with an engine of the kind `exec`.
-  stopSeconds: 160,
+  // Above the wait for the turn and the node's own limits, with an engine of the kind `exec`.
+  stopSeconds: 220,
   name: 'baton',
   user: 'baton',
-  stop: 'On SIGTERM, a master switches to its standby before the process ends.',
+  stop: 'On SIGTERM, the node waits until its cluster can lose it. A master then switches to its standby.',
 } as const
 
 /** A systemd unit for one node whose folder is under /var/lib/baton. */
 export function systemdUnit(network: string, node: string): string {
   const folder = `${STATE}baton/${node}`
   const description = `Baton node ${node} of network ${network}`
-  return unitText({ ...NODE, description, start: `baton run --config ${folder}/baton.toml`, folder })
+  return unitText({ ...NODE, description, start: `${RUN} ${folder}/baton.toml`, folder })
 }
 
 /** The unit of the deb and the rpm. It runs the one node whose folder is under /var/lib/baton, and gives that folder to its user at the first start. */
 export function packagedUnit(): string {
   const needs = `${STATE}baton/*/baton.toml`
-  const start = `/usr/bin/baton run --config ${needs}`
+  const start = `/usr/bin/${RUN} ${needs}`
   return unitText({ ...NODE, description: 'Baton node', start, folder: `${STATE}baton`, needs })
 }
 

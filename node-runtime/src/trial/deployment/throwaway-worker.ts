@@ -4,7 +4,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/base/errors'
 import * as z from 'zod'
-import { SECRETS_FILE } from '../../operator/control-plane/wrangler-config.ts'
+import { SECRETS_FILE, WRANGLER } from '../../operator/control-plane/wrangler-config.ts'
 import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import { readText } from '../../platform/text/read-text.ts'
@@ -46,7 +46,7 @@ export class ThrowawayWorker {
   async #wrangler(command: string, ...options: string[]): Promise<void> {
     const { CLOUDFLARE_ENV: _environment, ...env } = process.env
     const own = ['--name', this.#name, '--config', join(this.#folder, 'wrangler.toml')]
-    const child = spawn('npx', ['wrangler', command, ...own, ...options], {
+    const child = spawn('npx', ['--yes', WRANGLER, command, ...own, ...options], {
       // It may ask for a login or an account. Standard output is for the findings.
       stdio: ['inherit', process.stderr, 'inherit'],
       // This name beats --name. If it were unset, wrangler would take it from a .env: perhaps that of the real control plane.

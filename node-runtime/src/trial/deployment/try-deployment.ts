@@ -56,7 +56,7 @@ export async function tryDeployment({ name, preset, ...where }: DeploymentTrial)
     const onDeath = (node: string, why: string) => printAside(`${node} ended unexpectedly (${why})`)
     const made = await DemoNetwork.create({ folder, clusters: 1, nodesPerCluster: 3, preset, onDeath })
     const { genesis, genesisFile, authorityKeyFile, nodes } = made.files
-    const plane = { ...where, network: genesis.network, authorityUrl: `https://${name}.any.workers.dev` }
+    const plane = { ...where, isTrial: true, network: genesis.network, authorityUrl: `https://${name}.any.workers.dev` }
     writeNewFiles(join(folder, 'control-plane'), [
       ...controlPlaneFiles({ ...plane, genesisText: readText(genesisFile), worker: await bundledWorker() }),
       { path: SECRETS_FILE, content: secretsText(readText(authorityKeyFile)), secret: true },

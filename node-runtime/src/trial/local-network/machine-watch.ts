@@ -5,7 +5,7 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { NodeFiles } from '../../operator/network/init.ts'
-import { getText } from './get-text.ts'
+import { getText } from '../../platform/http/get-text.ts'
 import { nowMs } from './now.ts'
 
 export interface MachineFigures {

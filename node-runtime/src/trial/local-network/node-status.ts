@@ -1,7 +1,7 @@
 /** Reads the status of the nodes from their HTTP API. */
 import type { NodeStatus } from '../../api/node-service.ts'
 import type { NodeFiles } from '../../operator/network/init.ts'
-import { getText } from './get-text.ts'
+import { getText } from '../../platform/http/get-text.ts'
 
 const ANSWER_MS_MAX = 2_000
 /** Pause of a wait that asks nodes. Each request takes some milliseconds of processor time. */

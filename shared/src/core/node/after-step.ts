@@ -8,6 +8,7 @@ import { compareContinuations } from './log/given-up-chain.ts'
 import { tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved } from './log/passed-sync-set.ts'
 import { readOwnLog } from './log/receive-log-transfer.ts'
+import { writeRead } from './log/records/writing.ts'
 import { endResync } from './log/resync.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
 import { releaseAck } from './log/withheld-ack.ts'
@@ -36,6 +37,7 @@ export function afterStep(step: CurrentStep, before: NodeState): void {
 
   // Then what a master does, since it may have begun or ended to lead above. The candidates decide which standby is kept (SP1).
   readOwnLog(step)
+  if (step.state.log.records.waitingRead !== null) writeRead(step)
   if (mayHaveNewCandidates(before, step.state)) offerCandidates(step)
   tendSilent(step)
 

@@ -64,7 +64,7 @@ export interface SignatureContent {
   readonly state: SignState
 }
 
-/** The token and the index under which a program's last append was first written. A copy keeps them, so that two logs can be compared. */
+/** The token and the index under which a program's last read or append was first written. A copy keeps them, so that two logs can be compared. */
 export interface Written extends Token {
   readonly index: LogIndex
 }

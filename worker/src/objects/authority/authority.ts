@@ -149,7 +149,7 @@ export class Authority {
     const { sql, clock, notices } = parts
     this.owners = () => notices.owners()
     this.#operators = new Operators(this.#decider, clock, notices.revocations)
-    this.#enrolment = new Enrolment(sql, clock, events)
+    this.#enrolment = new Enrolment(sql, clock, events, notices.revocations)
     const attempts = new Attempts(sql, clock, events, this.#alerts)
     this.#refusals = new Refusals(attempts, parts.sockets)
     this.#admission = {

@@ -25,6 +25,11 @@ export function checkNoticeOptions({ authorityUrl, url, out, reason }: NoticeOpt
         'a notice is permanent, so BATON_AUTHORITY_URL alone does not send it. Without a control plane, give the address of a node as --url',
     })
   }
+  checkReason(reason)
+}
+
+/** @throws BatonError BAD_REQUEST */
+export function checkReason(reason: string): void {
   if (reason.length > LIMITS.operatorTextCharacters) {
     throw new BatonError('BAD_REQUEST', `--reason is longer than ${LIMITS.operatorTextCharacters} characters`)
   }

@@ -34,6 +34,7 @@ export interface PolicyNode extends Pick<NodeFacts, 'node' | 'role' | 'policyNum
   readonly mayStandBy: boolean
   /** Whether it is heard now. Only a node tells. */
   readonly up?: boolean
+  readonly site?: string | null
 }
 
 export interface ClusterNow {
@@ -170,9 +171,10 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis, refusesS
       }
       const facts = overview.clusters.find((one) => one.cluster === cluster)
       if (facts === undefined || !knowsRegistry(facts)) return null
-      const seen = facts.nodes.map(({ node, role, policyNumber, obstacles, up }) => ({
+      const seen = facts.nodes.map(({ node, role, policyNumber, obstacles, up, site }) => ({
         node,
         role,
+        site,
         up,
         ...(policyNumber === undefined ? {} : { policyNumber }),
         mayStandBy: !obstacles.some((one) => one === 'revoked' || one === 'barred' || one === 'no-failover'),

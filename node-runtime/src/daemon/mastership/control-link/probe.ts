@@ -1,6 +1,7 @@
 /** RG14: a session can outlive the name, the trust and the firewall rule with which it was opened. So a new connection is tried regularly. */
 
-import type { DetailedPeerCertificate } from 'node:tls'
+import { X509Certificate } from 'node:crypto'
+import { type DetailedPeerCertificate, getCACertificates } from 'node:tls'
 import { isoDate } from '@baton/shared/base/iso-date'
 import { LIMITS } from '@baton/shared/base/limits'
 import { DISK_LOW_HEADER } from '@baton/shared/wire/control'
@@ -51,9 +52,14 @@ export async function probeControlPlane(url: string, expected?: Expected): Promi
 }
 
 function expiries(leaf: DetailedPeerCertificate): readonly Risk[] {
-  // A root is its own issuer.
+  // A server may send a cross-signed copy of a root that this host trusts anyway. Nobody needs that copy, or what follows it.
+  const roots = getCACertificates().map((pem) => new X509Certificate(pem))
   const chain = new Set([leaf])
-  for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate)
+  for (const { raw, issuerCertificate } of chain) {
+    const certificate = new X509Certificate(raw)
+    const isAnchored = roots.some((root) => certificate.checkIssued(root) && certificate.verify(root.publicKey))
+    if (issuerCertificate && !isAnchored) chain.add(issuerCertificate)
+  }
   return [...chain].flatMap((one) => {
     const [from, to] = [Date.parse(one.valid_from), Date.parse(one.valid_to)]
     if (!(to - Date.now() < Math.min(EXPIRY.withinMs, EXPIRY.share * (to - from)))) return []

@@ -52,7 +52,8 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         lag: own.lag ?? facts.lag,
         obstacles,
         waits: own.waits,
-        takeover: facts.takeover ?? own.takeover,
+        // The node counts from the last sign of its old master, as `baton status` shows it.
+        takeover: own.takeover ?? facts.takeover,
         engine: own.engine ?? facts.engine,
         otherResults: own.otherResults ?? facts.otherResults,
         ...(own.isRebuilt && { isRebuilt: true }),

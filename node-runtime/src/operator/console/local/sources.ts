@@ -40,7 +40,8 @@ export class Sources {
   readonly #endpoints = new Map<string, Endpoint>()
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
   #tokens: SourcesOptions['tokens']
-  #refusal: BatonError | null = null
+  /** Of the other tokens, by cluster. */
+  readonly #refusals = new Map<string, BatonError>()
   /** What the last look has found. */
   nodes: readonly Surveyed[] = []
   /** The nodes that answered last time; those that know the present state first. */
@@ -90,13 +91,14 @@ export class Sources {
       this.#readers = seeing.sort(
         (a, b) => rankOf(a.stale) - rankOf(b.stale) || isBehind(a) - isBehind(b) || place(a) - place(b),
       )
-    return { ...overview, controlPlaneError: error?.message ?? null }
+    const refusedTokens = [...this.#refusals].map(([cluster, { message }]) => ({ cluster, message }))
+    return { ...overview, controlPlaneError: error?.message ?? null, refusedTokens }
   }
 
   /** Asks one node after another, because a node may lack old blocks, the newest one, or the index. @throws BatonError of a node */
   async read(path: string): Promise<unknown> {
     const errors: BatonError[] = []
-    for (const node of this.#firstReaders()) {
+    for (const node of this.#endpointsOfReaders().slice(0, LIMITS.consoleReadAttempts)) {
       try {
         let isOtherChain = false
         const answer = await node.request({
@@ -121,7 +123,8 @@ export class Sources {
 
   /** The availability as that node tells it which knows most of the period. @throws BatonError of a node */
   async longestRecord(path: string): Promise<unknown> {
-    const asked = this.#firstReaders().map((node) => node.request({ method: 'GET', path, withinMs: RECORD_MS }))
+    // A node that was frozen itself has no record of that time, and any node may have been.
+    const asked = this.#endpointsOfReaders().map((node) => node.request({ method: 'GET', path, withinMs: RECORD_MS }))
     const records = (await Promise.allSettled(asked)).flatMap((one) =>
       one.status === 'fulfilled' ? (recordSchema.safeParse(one.value).data ?? []) : [],
     )
@@ -152,7 +155,7 @@ export class Sources {
     } catch (error) {
       if (!(error instanceof BatonError) || error.code !== 'UNAUTHENTICATED' || isFromNode(error)) throw error
       this.#tokens = this.#tokens.filter((other) => other !== token)
-      this.#refusal = error
+      this.#refusals.set(token.operator.cluster, error)
       throw error
     }
   }
@@ -162,8 +165,8 @@ export class Sources {
   }
 
   /** With connections of their own, so that slow reads cannot make a node look silent. */
-  #firstReaders(): readonly Endpoint[] {
-    return this.#readers.slice(0, LIMITS.consoleReadAttempts).map(({ url }) => {
+  #endpointsOfReaders(): readonly Endpoint[] {
+    return this.#readers.map(({ url }) => {
       const { tls } = this.#options.credentials
       if (!this.#endpoints.has(url)) this.#endpoints.set(url, endpointOf(url, this.#surveyor.token, tls, READ_MS))
       return this.#endpoints.get(url)!
@@ -173,7 +176,8 @@ export class Sources {
   async #centralOverview(): Promise<Overview | null> {
     const { authorityUrl, tokens } = this.#options
     if (authorityUrl === null) return null
-    if (this.#tokens.length === 0 && this.#refusal !== null) throw this.#refusal
+    const [refusal] = this.#refusals.values()
+    if (this.#tokens.length === 0 && refusal !== undefined) throw refusal
     const network = tokens[0]?.operator.network
     const answer = await this.ask(null, `/v1/networks/${network}/overview`, { answerMs: AUTHORITY_LOOK_MS })
     const { data } = overviewSchema.safeParse(answer)

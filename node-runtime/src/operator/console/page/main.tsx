@@ -121,6 +121,7 @@ function Freshness() {
   const notes = [
     why && `${shell.mayBeOld} ${shell.whyOld[why as keyof typeof shell.whyOld] ?? why}`,
     paused.value ? stale : seen?.controlPlaneUp && seen.controlPlaneError,
+    ...(seen?.refusedTokens ?? []).map(({ cluster, message }) => shell.refusedToken(cluster, message)),
   ]
   return (
     <>

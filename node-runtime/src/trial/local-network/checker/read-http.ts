@@ -6,7 +6,7 @@ import { merkleRoot } from '@baton/shared/base/merkle/merkle'
 import { encodeHeader } from '@baton/shared/core/chain/codec/block-header'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import type { BlockHeader } from '@baton/shared/core/chain/types'
-import { getText } from '../get-text.ts'
+import { getText } from '../../../platform/http/get-text.ts'
 import type { ChainCopy, CopiedBlock } from './evidence.ts'
 
 const ANSWER_MS_MAX = 5_000

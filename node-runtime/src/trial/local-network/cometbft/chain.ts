@@ -8,9 +8,9 @@ import { engineProcessOf } from '../../../daemon/engines/cometbft/engine.ts'
 import { writeOrder } from '../../../daemon/engines/cometbft/order-file.ts'
 import type { NodeFiles } from '../../../operator/network/init.ts'
 import { makeFolder } from '../../../platform/files/make-folder.ts'
+import { getText } from '../../../platform/http/get-text.ts'
 import { pidIn } from '../../../platform/program/pid-file.ts'
 import { commandLine } from '../../../platform/program/process-of.ts'
-import { USER_AGENT } from '../../../platform/program/version.ts'
 import { freePorts } from '../free-ports.ts'
 import { waitFor } from '../wait.ts'
 import { neededCometbft } from './program.ts'
@@ -224,11 +224,8 @@ export class CometbftChain {
   }
 
   async #ask(name: string, path: string, withinMs = ANSWER_MS_MAX): Promise<unknown> {
-    const answer = await fetch(`${this.home(name).rpc}/${path}`, {
-      headers: USER_AGENT,
-      signal: AbortSignal.timeout(withinMs),
-    })
-    return ((await answer.json()) as { result: unknown }).result
+    const answer = await getText(new URL(this.home(name).rpc).host, `/${path}`, withinMs)
+    return (JSON.parse(answer.body) as { result: unknown }).result
   }
 
   #run(command: string, { folder }: ChainHome): string {

@@ -1,7 +1,7 @@
 /** A client that writes one key after the other to a CometBFT chain, and remembers what was confirmed. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as z from 'zod'
-import { USER_AGENT } from '../../../platform/program/version.ts'
+import { getText } from '../../../platform/http/get-text.ts'
 import type { CometbftChain } from './chain.ts'
 
 const PAUSE_MS = 100
@@ -45,11 +45,8 @@ export class Writes {
     const lost: string[] = []
     for (const [at, key] of [...this.confirmed.keys()].entries()) {
       const { rpc } = homes[at % homes.length]!
-      const answer = await fetch(`${rpc}/abci_query?data="${key}"`, {
-        headers: USER_AGENT,
-        signal: AbortSignal.timeout(ANSWER_MS),
-      })
-      const { value } = valueSchema.parse(await answer.json()).result.response
+      const answer = await getText(new URL(rpc).host, `/abci_query?data="${key}"`, ANSWER_MS)
+      const { value } = valueSchema.parse(JSON.parse(answer.body)).result.response
       if (value === null || Buffer.from(value, 'base64').toString() !== key) lost.push(key)
     }
     return lost
@@ -70,9 +67,8 @@ export class Writes {
   async #write(key: string): Promise<void> {
     const { homes } = this.#chain
     const { rpc } = homes[this.submitted % homes.length]!
-    const url = `${rpc}/broadcast_tx_commit?tx="${key}=${key}"`
-    const answer = await fetch(url, { headers: USER_AGENT, signal: AbortSignal.timeout(ANSWER_MS) })
-    const { check_tx, tx_result, height } = writtenSchema.parse(await answer.json()).result
+    const answer = await getText(new URL(rpc).host, `/broadcast_tx_commit?tx="${key}=${key}"`, ANSWER_MS)
+    const { check_tx, tx_result, height } = writtenSchema.parse(JSON.parse(answer.body)).result
     if (check_tx.code === 0 && tx_result.code === 0 && height > 0) this.confirmed.set(key, height)
   }
 }

@@ -29,7 +29,7 @@ export function logFetched(step: CurrentStep): void {
   const logged = loggedHeight(step.state)
   // LE20: the log can be older than a state that this node has taken.
   const stored = firstBlock(step.context.chain) - 1
-  const first = logged === null ? tip : Math.max(logged + 1, tip - LIMITS.blockRange + 1, stored)
+  const first = logged === null ? Math.max(1, tip) : Math.max(logged + 1, tip - LIMITS.blockRange + 1, stored)
   for (let height = first; height <= tip; height++) logExecuted(step, height as Height)
   const { decided, bodies } = step.state.log
   const fetched = [...decided.values()].filter(
@@ -63,5 +63,5 @@ export function keepRecovered(step: CurrentStep, token: Token): void {
 export function dropReleases(step: CurrentStep): void {
   setLog(step, { releases: [], heldTokens: new Map() })
   // WL2: no program has read under the next mastership of this node.
-  changeRecords(step, { writer: null, draft: null })
+  changeRecords(step, { writer: null, waitingRead: null, draft: null })
 }

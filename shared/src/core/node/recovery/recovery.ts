@@ -83,7 +83,9 @@ export function recoveryAdvanced(step: CurrentStep): void {
   if (recovery === null) return
   const { now } = step.context
   const named = recovery.namedAt ?? namedAt(step.state, step.state.guard.token)
-  setRecovery(step, { ...recovery, namedAt: named, stillSince: now, quietSince: now })
+  // WL4: no block brings the end of such a recovery nearer.
+  const quietSince = step.state.config.keepsRecords === true ? recovery.quietSince : now
+  setRecovery(step, { ...recovery, namedAt: named, stillSince: now, quietSince })
   settleHorizon(step)
 }
 

@@ -141,7 +141,7 @@ export class Sightings {
     const outageMs = this.#outageMs(before.registry, before.hearing, event.who as NodeId, cause)
     if (cause !== 'own' && from !== event.who)
       this.#takeover = { from, cause, withinMs: outageMs, epoch, at: this.#clock.now() }
-    return outageMs === null ? event : { ...event, outageMs }
+    return { ...event, outageMs }
   }
 
   #outageMs(registry: FoundedRegistry, hearing: Hearing, to: NodeId, kind: string): number | null {

@@ -7,6 +7,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { failure, type Result, success } from '@baton/shared/base/result'
 import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { CertificateChain } from '@baton/shared/trust/certificate-chain'
+import type { Revocations } from '@baton/shared/trust/notices'
 import type { EventLog } from '../../../adapters/event-log.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { IdentityEvent } from './identity-events.ts'
@@ -35,8 +36,10 @@ export class Enrolment {
   readonly #sql: Sql
   readonly #clock: Clock
   readonly #events: EventLog
+  readonly #revocations: Pick<Revocations, 'of'>
 
-  constructor(sql: Sql, clock: Clock, events: EventLog) {
+  constructor(sql: Sql, clock: Clock, events: EventLog, revocations: Pick<Revocations, 'of'>) {
+    this.#revocations = revocations
     this.#sql = sql
     this.#clock = clock
     this.#events = events
@@ -60,13 +63,21 @@ export class Enrolment {
       }
       const allowed = Math.min(token.uses, LIMITS.tokenUses)
       if (uses >= allowed) return failure('TOKEN_USED_UP', `all ${allowed} uses of the join token are spent`)
-      if (this.#otherKeyOf(node, key, registry)) {
+      const registered = registry.status === 'absent' ? undefined : registry.nodes.get(node)
+      const isRevoked = (other: PublicKey) =>
+        (registered?.key === other && registered.revoked === true) ||
+        this.#revocations.of({ cluster: token.cluster, key: other }) !== null
+      const others = this.#otherKeysOf(node, key, registered?.key)
+      // Only the owner gives a name to another host: by a revocation, and by a join token for that name, which no earlier host has had.
+      const isReplaced = (other: PublicKey) =>
+        token.node === node && isRevoked(other) && !this.#used(token.id, node, other)
+      if (!others.every(isReplaced)) {
         return failure('NODE_EXISTS', `the cluster already has a node ${node} with another key`)
       }
       if (registry.status !== 'absent' && registry.nodes.size >= LIMITS.nodesPerCluster && !registry.nodes.has(node)) {
         return failure(
           'NODE_EXISTS',
-          `the cluster already has ${LIMITS.nodesPerCluster} nodes, which is the maximum, and revoked ones count: have the owner certify this host under the name of an earlier node`,
+          `the cluster already has ${LIMITS.nodesPerCluster} nodes, which is the maximum, and revoked ones count: let the owner give this host the name of an earlier node (baton node replace)`,
         )
       }
       this.#sql.run('INSERT INTO token_uses (token, node, key, at) VALUES (?, ?, ?, ?)', token.id, node, key, at)
@@ -99,10 +110,11 @@ export class Enrolment {
     return this.#sql.all(query, token, node, key).length > 0
   }
 
-  /** A join token cannot replace a node: only the owner gives a node another key. */
-  #otherKeyOf(node: NodeId, key: PublicKey, registry: Registry): boolean {
-    const registered = registry.status === 'absent' ? undefined : registry.nodes.get(node)
-    if (registered !== undefined) return registered.key !== key
-    return this.#sql.all('SELECT key FROM token_uses WHERE node = ? AND key <> ?', node, key).length > 0
+  /** The registered key of this name, and the last one that has joined under it, which may not have started yet. */
+  #otherKeysOf(node: NodeId, key: PublicKey, registered: PublicKey | undefined): readonly PublicKey[] {
+    if (registered === key) return []
+    const query = 'SELECT key FROM token_uses WHERE node = ? AND key <> ? ORDER BY at DESC LIMIT 1'
+    const joined = this.#sql.all<{ key: PublicKey }>(query, node, key).map((row) => row.key)
+    return registered === undefined ? joined : [registered, ...joined]
   }
 }

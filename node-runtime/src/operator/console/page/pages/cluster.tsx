@@ -144,8 +144,10 @@ function Readiness({ seen, facts }: Shown) {
         {texts.when(facts.master!.node, span(silentMs!))}
       </Verdict>
     )
-  const cause = found.value?.problems.find(
-    (one) => one.cluster === cluster && one.plan.steps.every(({ kind }) => kind === 'act'),
+  const cause = found.value?.problems.find(({ code, plan: { steps }, ...one }) =>
+    reasons.includes('no-control-plane')
+      ? code === 'control-plane-down'
+      : one.cluster === cluster && steps.length > 0 && steps.every(({ kind }) => kind === 'act'),
   )
   return (
     <Verdict tone="warn" says={diagnosis.problems['no-failover'](cluster, false)}>

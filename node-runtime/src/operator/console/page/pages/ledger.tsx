@@ -2,7 +2,6 @@
 
 import { formatAccount, isMeantAsAccount, parseAccount } from '@baton/shared/base/codec/account'
 import { HASH_PATTERN, type PublicKey } from '@baton/shared/base/ids'
-import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/chain/types'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import type { Overview } from '@baton/shared/insight/overview'
@@ -20,7 +19,8 @@ import {
   WithAmounts,
 } from '../parts/ledger-parts.tsx'
 import { type Checked, ProofCard } from '../parts/proof-card.tsx'
-import { useReading } from '../state/reading.ts'
+import { overview } from '../state/live.ts'
+import { queryOf, useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
 import { number, t, time } from '../text/language.ts'
 
@@ -146,12 +146,8 @@ function Block({ height }: { height: number }) {
   )
 }
 
-function queryOf(path: string): string {
-  return `query?${new URLSearchParams({ path, proofVersion: String(PROOF_VERSION) })}`
-}
-
 function Account({ publicKey }: { publicKey: PublicKey }) {
-  const { value, refusal } = useReading<{ value: object | null }>(queryOf(`account/${publicKey}`))
+  const { value, refusal } = useReading<{ value: object | null }>(queryOf(`account/${publicKey}`), overview.value?.at)
   return (
     <Card title={t().ledger.account}>
       {value ? (
@@ -167,7 +163,7 @@ function StoredRecord({ name }: { name: string }) {
   const { ledger, words, pages } = t()
   const path = `record/${name}`
   const [checked, setChecked] = useState<Checked | null>(null)
-  const told = useReading<{ value: RecordEntry | null }>(queryOf(path)).value?.value
+  const told = useReading<{ value: RecordEntry | null }>(queryOf(path), overview.value?.at).value?.value
   if (!told) return null
   const record = checked?.proven ? (checked.proven.shows.value as RecordEntry | null) : told
   return (
@@ -196,6 +192,7 @@ function Found({ title, by, onlyIfAny = false }: { title: string; by: Record<str
   const query = new URLSearchParams({ ...by, limit: String(PAGE_TRANSACTIONS), ...(before && { before }) })
   const { value, refusal } = useReading<{ transactions: readonly Listed[]; next: string | null }>(
     `transactions?${query}&effects=true`,
+    before === null && overview.value?.chain?.height,
   )
   if (onlyIfAny && before === null && !value?.transactions.length) return null
   return (

@@ -1,18 +1,12 @@
 /** Is anything broken, and what is to be done? */
 
-import { quorum } from '@baton/shared/base/quorum'
-import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { NO_LOSS, withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import type { Diagnosis } from '@baton/shared/insight/diagnosis'
 import { effectText, problemText, remedyTexts } from '@baton/shared/insight/diagnosis-sentences'
 import type { Problem } from '@baton/shared/insight/find-problems'
-import {
-  betweenSites,
-  controlPlaneAnswers,
-  knowsRegistry,
-  type Overview,
-  votersOf,
-} from '@baton/shared/insight/overview'
+import { explainLoss } from '@baton/shared/insight/loss'
+import { betweenSites, controlPlaneAnswers, knowsRegistry, type Overview } from '@baton/shared/insight/overview'
 import { toDo } from '@baton/shared/insight/to-do'
 import { ClusterLink, InEffect, NodeState, placeText, Takeovers, Votings } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
@@ -126,9 +120,7 @@ function Figures({ seen, found }: Shown) {
   const { now, words, engine } = t()
   const { chain, controlPlaneUp, clusters } = seen
   const isBeside = found.hasEngine
-  const voters = votersOf(seen)
-  const [total, needed] = [voters.length, quorum(voters.length)]
-  const atOnce = voters.filter(({ cluster, source }) => source !== 'nobody' && !found.silent.includes(cluster)).length
+  const { atOnce, total, needed } = explainLoss(seen, NO_LOSS).votes
   // Enough masters seem able to vote, so the facts lack some that are not.
   const isUnseen = found.chain === 'stands' && atOnce >= needed
   const ready = clusters.filter((facts) => withoutMaster(seen, facts).outcome === 'fails-over').length

@@ -8,7 +8,7 @@ import { shownAccount, withAccounts } from '../../../../client/shown-action.ts'
 import { Awaited, Card, Data, Facts, Refused, Verdict } from '../parts/elements.tsx'
 import { type AmountOf, BlockLink, Result, Search, Votes, WithAmounts } from '../parts/ledger-parts.tsx'
 import { type Checked, ProofCard } from '../parts/proof-card.tsx'
-import { useReading } from '../state/reading.ts'
+import { queryOf, useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
 import { number, t, time } from '../text/language.ts'
 
@@ -38,11 +38,20 @@ export function Page() {
 }
 
 function Lookup({ id }: { id: Hash }) {
-  const { transaction: texts, ledger } = t()
+  const { transaction: texts } = t()
   const { value, refusal } = useReading<Told>(`transactions/${id}`)
   if (value) return <Decided id={id} told={value} />
   if (refusal?.error !== 'NOT_FOUND') return <Awaited refusal={refusal} />
   if (refusal.details?.state === 'waiting') return <Verdict tone="plain" says={texts.waiting} />
+  return <Unknown id={id} />
+}
+
+/** 64 hex digits can also be the key of a record. */
+function Unknown({ id }: { id: Hash }) {
+  const { transaction: texts, ledger } = t()
+  const { value, refusal } = useReading<{ value: object | null }>(queryOf(`record/${id}`))
+  if (value?.value) location.replace(href('ledger', { q: id }))
+  if (value?.value || !(value ?? refusal)) return <Awaited />
   return (
     <Verdict tone="warn" says={texts.unknown}>
       {texts.again}{' '}

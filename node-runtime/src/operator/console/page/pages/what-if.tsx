@@ -1,6 +1,6 @@
 /** What would the network do after a loss? The choice is in the address, so that it can be passed on. */
 
-import type { ClusterOutcome } from '@baton/shared/insight/cluster-outcome'
+import { type ClusterOutcome, isLeft } from '@baton/shared/insight/cluster-outcome'
 import { controlPlaneSiteOf } from '@baton/shared/insight/control-plane-site'
 import { explainLoss } from '@baton/shared/insight/loss'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
@@ -43,6 +43,10 @@ export function Page({ seen }: { seen: Overview }) {
   const isValidator = validatorOf(seen) !== null
   const effects = isValidator ? whatIf.validator : whatIf
   const dependsOnSite = needsControlPlaneSite && !isValidator
+  const alone = seen.clusters.filter(
+    (facts, at) =>
+      isPicked && clusters[at]!.master !== null && facts.nodes.filter((one) => isLeft(one, loss)).length === 1,
+  )
   const says =
     chain === 'stalls' ? effects.stalls(span(stallMs!)) : dependsOnSite ? whatIf.dependsOnSite : effects[chain]
   return (
@@ -53,7 +57,8 @@ export function Page({ seen }: { seen: Overview }) {
             ? whatIf.saySite
             : t().cluster.askElsewhere
           : !isValidator && whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}{' '}
-        {hasCut && side.length > 0 && whatIf.side(side.join(', '))}
+        {hasCut && side.length > 0 && whatIf.side(side.join(', '))}{' '}
+        {alone.length > 0 && whatIf.alone(alone.map(({ cluster }) => cluster).join(', '))}
       </Verdict>
       <Card title={whatIf.lose}>
         <fieldset class="choices">

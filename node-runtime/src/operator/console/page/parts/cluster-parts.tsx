@@ -138,5 +138,11 @@ export function InEffect({ clusters }: { clusters: readonly ClusterFacts[] }) {
 
 export function Takeovers({ clusters }: { clusters: readonly ClusterFacts[] }) {
   const texts = takeoverTexts({ clusters }, t().diagnosis, span)
-  return texts.length === 0 ? null : <p class="card">{texts.slice(0, 4).join(' ')}</p>
+  return texts.length === 0 ? null : (
+    <ul class="card lines">
+      {texts.slice(0, 4).map((text) => (
+        <li key={text}>{text}</li>
+      ))}
+    </ul>
+  )
 }

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useId } from 'preact/hooks'
 import type { Refusal } from '../state/session.ts'
-import { t } from '../text/language.ts'
+import { span, t } from '../text/language.ts'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'plain'
 type Parent<Props = unknown> = Props & { readonly children?: ComponentChildren }
@@ -96,13 +96,14 @@ export function Data({ of }: { of: object }) {
 
 export function Refused({ refusal }: { refusal: Refusal | null | undefined }) {
   if (!refusal) return null
+  const remedy = refusal.retryAfterMs ? t().shell.retryIn(span(refusal.retryAfterMs)) : refusal.remedy
   return (
     <p role="alert">
       <Mark tone="bad">
         <Said text={refusal.message} /> <code>{String(refusal.error)}</code>
-        {refusal.remedy && (
+        {remedy && (
           <small>
-            <Said text={refusal.remedy} />
+            <Said text={remedy} />
           </small>
         )}
       </Mark>

@@ -31,7 +31,7 @@ export function BlockLink({ height }: { height: number }) {
 export function TransactionLink({ id }: { id: string }) {
   return (
     <a class="name" href={href('transaction', { id })}>
-      <code>{id.slice(0, 12)}…</code>
+      <code class="short">{id}</code>
     </a>
   )
 }

@@ -6,10 +6,11 @@ import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messa
 import type { ClusterFacts } from '@baton/shared/insight/overview'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ConsoleOperation } from '../../protocol.ts'
-import { refresh } from '../state/live.ts'
+import { paused, refresh } from '../state/live.ts'
 import { ask, type Refusal } from '../state/session.ts'
-import { t } from '../text/language.ts'
+import { t, time } from '../text/language.ts'
 import { Form, Mark, Refused, Said } from './elements.tsx'
+import { SwitchOutcome } from './switch-outcome.tsx'
 
 export interface Intent {
   readonly operation: ConsoleOperation
@@ -20,6 +21,7 @@ interface Plan {
   readonly body: { readonly against: number }
   readonly master: string
   readonly events: readonly RegistryEvent[]
+  readonly state: { readonly switchover: ClusterFacts['switchover'] } | null
   readonly done: boolean
 }
 
@@ -46,19 +48,20 @@ export function OperationDialog({
   // The focus leaves the button, so that a second Enter does not confirm what nobody has read.
   useLayoutEffect(() => outcome.current?.focus(), [plan])
   const send = (body: object) =>
-    ask<Pick<Plan, 'events'>>(`networks/${network}/clusters/${cluster}/acts/${operation}`, { cluster, body })
+    ask<Pick<Plan, 'events' | 'state'>>(`networks/${network}/clusters/${cluster}/acts/${operation}`, { cluster, body })
 
   async function dryRun(fields: Record<string, string>) {
     const { version, master } = (await refresh())?.value?.clusters.find((one) => one.cluster === cluster) ?? facts
     const body = { ...parametersOf(intent, fields, master?.node), why: fields.why, against: version ?? 0 }
     const { value, refusal } = await send({ ...body, dryRun: true })
-    if (value) setPlan({ body, master: master?.node ?? '', events: value.events, done: false })
+    if (value) setPlan({ body, master: master?.node ?? '', events: value.events, state: value.state, done: false })
     return refusal
   }
 
   async function perform(shown: Plan) {
     const { value, refusal } = await send({ ...shown.body, dryRun: false })
     setPlan(value ? { ...shown, events: value.events, done: true } : null)
+    paused.value = false
     void refresh()
     if (refusal?.error === 'STALE_VERSION') return { error: refusal.error, message: texts.changed }
     return refusal?.error === 'UNREACHABLE' ? { ...refusal, remedy: texts.unsure } : refusal
@@ -73,6 +76,10 @@ export function OperationDialog({
   }
 
   const name = node ?? cluster
+  const planned = operation === 'switchover' ? plan?.state?.switchover : null
+  const isSwitch = planned || operation === 'order' || (operation === 'evict' && node === plan?.master)
+  const asked = isSwitch ? plan?.events[0]?.after : undefined
+  const barred = facts.nodes.find(({ bar }) => bar?.evicted)
   const isDangerous = operation === 'order' || operation === 'evict'
   return (
     <dialog ref={dialog} onClose={closed} aria-labelledby="operation">
@@ -86,7 +93,18 @@ export function OperationDialog({
         </fieldset>
         {plan && (
           <div class="outcome" ref={outcome} tabIndex={-1}>
-            {plan.done ? <Mark tone="good">{texts.done}</Mark> : texts.would(plan.body.against, plan.master)}
+            {!plan.done && planned && (
+              <p>{texts.wouldSwitch(planned.to ?? texts.best, planned.due ? null : time(planned.at))}</p>
+            )}
+            {!plan.done ? (
+              texts.would(plan.body.against, plan.master)
+            ) : asked ? (
+              <p role="status">
+                <SwitchOutcome facts={facts} asked={asked} />
+              </p>
+            ) : (
+              <Mark tone="good">{texts.done}</Mark>
+            )}
             <ul class="lines">
               {plan.events.map(({ event, who, why }) => (
                 <li key={event}>
@@ -102,7 +120,13 @@ export function OperationDialog({
             <input required pattern={name} autocomplete="off" autocapitalize="off" />
           </label>
         )}
-        <Refused refusal={refusal} />
+        <Refused
+          refusal={
+            refusal?.error === 'NOT_ELECTABLE' && barred
+              ? { ...refusal, remedy: texts.clearFirst(barred.node) }
+              : refusal
+          }
+        />
         <div class="controls end">
           <button type="button" onClick={() => dialog.current?.close()}>
             {plan?.done ? texts.close : texts.cancel}

@@ -1,4 +1,5 @@
 /** Answers that a component shows. */
+import { PROOF_VERSION } from '@baton/shared/core/chain/proofs/state-proof'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { overview } from './live.ts'
 import { type Answer, ask } from './session.ts'
@@ -22,4 +23,8 @@ export function useReading<Value>(path: string, version: unknown = null, cluster
     })
   })
   return read?.path === path ? read.answer : {}
+}
+
+export function queryOf(path: string): string {
+  return `query?${new URLSearchParams({ path, proofVersion: String(PROOF_VERSION) })}`
 }

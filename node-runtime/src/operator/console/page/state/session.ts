@@ -25,6 +25,7 @@ export interface Refusal {
   readonly error: string
   readonly message: string
   readonly remedy?: string
+  readonly retryAfterMs?: number
   readonly details?: { readonly state?: string }
 }
 

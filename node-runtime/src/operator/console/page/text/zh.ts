@@ -21,6 +21,8 @@ export const zh: Dictionary = {
     'sign-in': '登录',
   },
   shell: {
+    refusedToken: (cluster, why) => `${cluster} 的令牌已被拒绝：${why}。请使用新令牌启动 baton console。`,
+    retryIn: (length) => `请在 ${length}后重试。`,
     skip: '跳到正文',
     pages: '页面',
     dark: '深色',
@@ -214,6 +216,10 @@ export const zh: Dictionary = {
     wait: (seconds) => `请等待：Baton 将在 ${seconds} 秒内自动修复。`,
     runOn: (nodes) => `请在 ${nodes} 上运行：`,
     operate: (cluster) => `请使用 ${cluster} 的令牌运行：`,
+    undoes: {
+      pause: '运维人员已暂停切换，因此备用节点不会接管。请先确认相关工作是否已完成。',
+      eviction: '运维人员已驱逐一个节点，解除之前它不会恢复。请先确认原因。',
+    },
     nothing: '目前无需操作：这是已经发生过的事件。',
     otherwise: '如果仍未解决：',
     otherwiseForFirst: '如果第一个问题仍未解决：',
@@ -226,7 +232,7 @@ export const zh: Dictionary = {
       unfit: '：后者无法正常工作。',
       resigned: '：后者主动移交。',
       ordered: '：已下令替换后者。',
-      planned: '，属于计划内切换。',
+      planned: '，属于计划内切换或回切。',
       lost: '：后者及其备节点均已丢失。',
     },
     notes: {
@@ -244,7 +250,6 @@ export const zh: Dictionary = {
       'engine-out-of-set': '请检查其质押，并确认 engine.key 是该验证者的密钥。',
       'engine-stalled': '也可能是链本身已停止出块：请与其他验证者比较高度。',
       'node-waits': '在此之前，请勿停止该集群的其他节点。',
-      paused: '请先确认相关工作已经完成。',
     },
     chain: {
       moves: (own) => `${own ? 'Baton 自身的' : ''}链正在出块。`,
@@ -359,6 +364,12 @@ export const zh: Dictionary = {
     type: (name) => `输入 ${name} 以确认`,
     confirm: '执行',
     done: '已完成。已写入：',
+    wouldSwitch: (to, at) => `新的主节点将是 ${to}，${at ? `时间为 ${at}` : '立即切换'}。`,
+    waits: (master) => `已提交请求。${master} 仍是主节点，尚无节点接管。`,
+    planned: (at) => `切换已计划于 ${at} 进行。`,
+    switched: (master) => `已完成。${master} 现在是主节点。`,
+    dropped: (master) => `切换失败，${master} 仍是主节点。原因见：`,
+    clearFirst: (node) => `请先解除对被驱逐节点 ${node} 的限制，并等待它成为备节点。`,
     changed: '试运行之后集群已发生变化，因此未执行任何操作。请重新试运行。',
     unsure: '操作可能已经生效。重试之前请先查看事件。',
     cancel: '取消',
@@ -366,6 +377,7 @@ export const zh: Dictionary = {
   },
   whatIf: {
     lose: '假设失去',
+    alone: (clusters) => `之后没有备节点的集群：${clusters}。`,
     dependsOnSite: '链的状况未知：这取决于控制平面在哪里运行。',
     saySite: '请其运维方运行 baton control-plane write FOLDER --site SITE 说明位置，然后重新启动或部署。',
     sites: '站点与控制平面',

@@ -66,7 +66,7 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   })
   const lengths = registry.syncSet.flatMap((node) => {
     // The claimant too may come back with a stale disk before another node has its log.
-    if (node === claim.node) return [{ node, length: claim.durableIndex }]
+    if (node === claim.node) return hasWholeLog(registry, hearing, claim) ? [{ node, length: claim.durableIndex }] : []
     const seen = newestOf(registry.acknowledged.get(node), hearing.reports.get(node)?.acknowledged)
     return seen && sameToken(seen.token, registry.lastGrant) ? [{ node, length: seen.durableIndex }] : []
   })

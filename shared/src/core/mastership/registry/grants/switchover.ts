@@ -39,7 +39,9 @@ export function askSwitchover(state: Founded, asked: Asked, by: Operator, contex
   const isAnnouncement = at > wallClock && id.startsWith(DRILL_MARK)
   if (to === registry.master && !isAnnouncement) return { ruling: 'repeat', why: `${to} is the master` }
   if (at - wallClock > LIMITS.switchoverAheadMs) {
-    return refuse(refusal('BAD_REQUEST', `a switchover can be planned at most ${LIMITS.switchoverAheadMs} ms ahead`))
+    return refuse(
+      refusal('BAD_REQUEST', `a switchover can be planned at most ${LIMITS.switchoverAheadMs / 86_400_000} days ahead`),
+    )
   }
   if (to !== null && !registry.nodes.has(to)) return refuse(refusal('UNKNOWN_NODE', `${to} has never registered`))
   const plan = { id, to, by: by.by, why: by.why, at, until: (at + LIMITS.switchoverMs) as UnixMs }

@@ -114,7 +114,7 @@ function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
     return [...soon, `${after}, the master goes on with the logs that it has, and raises the alert recovery-fallback.`]
   }
   const stalled = isNeeded
-    ? 'The chain needs this vote. As a last resort'
+    ? 'No further block can end the recovery. As a last resort'
     : 'If the chain has stalled, start the clusters that are down. If that is impossible'
   const off = `switch off every old host and disk of ${cluster} that could still vote`
   return [...soon, `${stalled}, ${off}, and run: baton recovery continue ${cluster}`]

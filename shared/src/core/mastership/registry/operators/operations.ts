@@ -98,7 +98,10 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
   },
   pause: ({ registry }, { until }, { by, why }, { wallClock }) => {
     if (until <= wallClock || until - wallClock > LIMITS.pauseMs) {
-      return refuse('BAD_REQUEST', `a pause must end in the future, and last at most ${LIMITS.pauseMs} ms`)
+      return refuse(
+        'BAD_REQUEST',
+        `a pause must end in the future, and last at most ${LIMITS.pauseMs / 86_400_000} days`,
+      )
     }
     const ordersSeen = [...registry.ordersSeen, pauseId({ until })].slice(-LIMITS.ordersRemembered)
     return change(registry, 'paused', { pause: { by, why, until }, ordersSeen })

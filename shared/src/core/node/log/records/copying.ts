@@ -49,8 +49,8 @@ export function copyRecords(
 }
 
 /**
- * WL4: the copy replaces this master's log if its last append is later. A program appends only after its read was held, so the log with the
- * latest append has every record that was acknowledged before, under any token.
+ * WL4: the copy replaces this master's log if its last read or append is later. Both are written only behind a held barrier, so the log with the
+ * latest one has every record that was acknowledged before, under any token.
  * @returns whether it has replaced it
  */
 export function adoptCopy(step: CurrentStep, { drafts, head }: CopiedRecords): boolean {

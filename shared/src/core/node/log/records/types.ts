@@ -22,11 +22,20 @@ export interface RecordsState {
   readonly grown: number
   /** WL2: the program that has read last under this master. Only it may append. */
   readonly writer: string | null
+  /** The request of that read, until its entry is written. */
+  readonly waitingRead: number | null
   /** A checkpoint in pieces, or a copy of the log. A copy goes on at the entry `copiesFrom`, when its `last` piece is held. */
   readonly draft: (Draft & { readonly copiesFrom?: LogIndex; readonly last?: LogIndex }) | null
 }
 
-export const NO_RECORDS: RecordsState = { head: null, keeps: Infinity, grown: 0, writer: null, draft: null }
+export const NO_RECORDS: RecordsState = {
+  head: null,
+  keeps: Infinity,
+  grown: 0,
+  writer: null,
+  waitingRead: null,
+  draft: null,
+}
 
 /** `piece`: a part of a checkpoint, which counts only with the `checkpoint` that ends it. */
 export type AppendPart = 'append' | 'piece' | 'checkpoint'

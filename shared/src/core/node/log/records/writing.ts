@@ -3,7 +3,7 @@
 import type { LogIndex } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import type { Written } from '../../../../formats/log/entry-content.ts'
-import { NO_TOKEN } from '../../../mastership/election/known.ts'
+import { holdsBarrier } from '../../../mastership/guard/held.ts'
 import type { CurrentStep } from '../../current-step.ts'
 import type { NodeInput } from '../../io.ts'
 import { isLeading, type NodeState } from '../../state.ts'
@@ -12,7 +12,6 @@ import { changeRecords, wholeHead } from './series.ts'
 import type { Draft, RecordsRefusal } from './types.ts'
 
 export const NO_BYTES = new Uint8Array(0)
-const NEVER: Written = { ...NO_TOKEN, index: 0 as LogIndex }
 
 /** Why this node gives out no log now; null if it does. */
 export function whyUnreadable(state: NodeState): RecordsRefusal | null {
@@ -31,24 +30,35 @@ export function readRecords(step: CurrentStep, { request, writer }: Extract<Node
     refuse(step, request, why)
     return
   }
-  const head = wholeHead(step.state)
-  changeRecords(step, { writer, draft: null })
-  // A read keeps `written`: it may never be held, and must not make a stale log look newer than a complete one (WL4).
-  writeRecords(step, head, NO_BYTES, head?.written ?? NEVER, request)
+  const { waitingRead } = step.state.log.records
+  if (waitingRead !== null) refuse(step, waitingRead, 'fenced')
+  changeRecords(step, { writer, draft: null, waitingRead: request })
+}
+
+/**
+ * WL4: a read counts as the latest write, so that an append which it has excluded cannot return in a recovery. That must wait for the barrier: only then is
+ * it certain that this log has every held record, and a stale log must not look newer than a complete one.
+ */
+export function writeRead(step: CurrentStep): void {
+  const { waitingRead } = step.state.log.records
+  if (waitingRead === null || !holdsBarrier(step.state.guard)) return
+  changeRecords(step, { waitingRead: null })
+  writeRecords(step, wholeHead(step.state), NO_BYTES, writtenNow(step.state), waitingRead)
+}
+
+function writtenNow({ guard }: NodeState): Written {
+  return { ...guard.token, index: (guard.last.index + 1) as LogIndex }
 }
 
 export function appendRecords(step: CurrentStep, input: Extract<NodeInput, { kind: 'appendRecords' }>): void {
   const { request, writer, part, bytes } = input
-  const {
-    guard,
-    log: { records },
-  } = step.state
-  const why = whyUnreadable(step.state) ?? (writer === records.writer ? null : 'fenced')
+  const { records } = step.state.log
+  const why = whyUnreadable(step.state) ?? (writer === records.writer && records.waitingRead === null ? null : 'fenced')
   if (why !== null) {
     refuse(step, request, why)
     return
   }
-  const written = { ...guard.token, index: (guard.last.index + 1) as LogIndex }
+  const written = writtenNow(step.state)
   if (part === 'append') {
     if ((records.head?.total ?? 0) + bytes.length > LIMITS.recordLogBytes) refuse(step, request, 'full')
     else writeRecords(step, records.head, bytes, written, request)

@@ -1,8 +1,8 @@
-/** `baton cometbft replace-host` (MJ1, ID8): a new host takes the name of a lost arbiter node, whose key then counts no more. */
+/** `baton node replace` for an arbiter node (MJ1, ID8): the owner announces a new key, and writes the new host's folder into a ticket. */
 
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { exportPrivateJwk, generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonError } from '@baton/shared/base/errors'
@@ -10,56 +10,64 @@ import type { Jws, NodeId, PublicKey, UnixMs } from '@baton/shared/base/ids'
 import { keysOfArbiterNode } from '@baton/shared/trust/arbiter-keys'
 import { programOf } from '../../daemon/engines/cometbft/engine.ts'
 import { homeAt } from '../../daemon/engines/cometbft/home.ts'
-import { ENGINE_FILES } from '../../daemon/engines/cometbft/kind.ts'
+import { ENGINE_FILES, isCometbft } from '../../daemon/engines/cometbft/kind.ts'
 import { CONFIG_PATH, homeInPlaceOf } from '../../daemon/engines/cometbft/new-home.ts'
 import { refusal } from '../../daemon/engines/cometbft/refusal.ts'
+import { loadConfig } from '../../daemon/load-config.ts'
 import { TOKENS_FILE } from '../../operator/network/config-text.ts'
+import { ticketText } from '../../operator/network/host-ticket.ts'
 import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE } from '../../operator/network/node-folder.ts'
-import { DATA_FOLDER, siblingConfigText } from '../../operator/network/sibling-config.ts'
-import { type NewFile, writeNewFiles, writeNewFolder } from '../../platform/files/write-files.ts'
-import { print, printJson } from '../../platform/program/command-io.ts'
-import { confirm } from '../../platform/program/confirm.ts'
+import { siblingConfigText } from '../../operator/network/sibling-config.ts'
+import { type NewFile, writeNewFile } from '../../platform/files/write-files.ts'
 import { systemdUnit } from '../../platform/program/systemd-unit.ts'
 import { type Address, formatAddress, parseAddress } from '../../platform/sockets/address.ts'
 import { readText } from '../../platform/text/read-text.ts'
-import { keepNotices, noticesIn, verifiedNotices } from '../../setup/identity/known-notices.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import { noticesIn, verifiedNotices } from '../../setup/identity/known-notices.ts'
 import { ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
-import { withSource } from '../owner/policy/source.ts'
-import { daemonBeside, hostsOf, nodeAddressesOn, PORTS, wayTo } from './cluster-hosts.ts'
-import { withEngine } from './cometbft.ts'
+import { daemonBeside, hostsOf, nodeAddressesOn, PORTS, wayTo } from '../run/cluster-hosts.ts'
 import type { Options } from './commands.ts'
+import { withSource } from './policy/source.ts'
+import { mayReplace, type Replaced, stillRuns } from './replacing.ts'
 
-type ReplaceOptions = Options['cometbft']['replaceHost']
-/** Of a node that remains. */
-type Sibling = ReturnType<typeof withEngine>
+type ReplaceOptions = Options['node']['replace']
+/** The configuration of a node that remains. */
+type Sibling = NodeConfig
 
 interface NewEngine {
   /** Keys of `[engine]`. */
   readonly settings: Readonly<Record<string, string>>
   readonly files: readonly NewFile[]
-  /** Null: the daemon runs apart, and stays. */
+  /** Null: the node starts no CometBFT daemon. */
   readonly daemon: { readonly id: string; readonly address: string; readonly lostId: string | null } | null
 }
 
-/** @throws BatonError BAD_REQUEST, CONFIG_INVALID, IDENTITY_INVALID, UNREACHABLE, STORAGE_FAILED */
-export async function replaceHost(name: string, options: ReplaceOptions): Promise<void> {
-  const sibling = withEngine(options.config, 'to-come')
+/** Null after a dry run. @throws BatonError BAD_REQUEST, CONFIG_INVALID, IDENTITY_INVALID, UNREACHABLE, STORAGE_FAILED */
+export async function replaceArbiterNode(node: NodeId, options: ReplaceOptions): Promise<Replaced | null> {
+  if (options.config === undefined || options.host === undefined)
+    throw refusal(
+      `${node} is an arbiter node, so its new host cannot ask a control plane for its settings`,
+      'add --host with the new host, and --config with the baton.toml of a node that remains, or a copy of it',
+    )
+  const loaded = loadConfig(options.config, 'to-come')
+  if (!loaded.ok) throw loaded.error
+  const sibling = loaded.value
   const { genesis, cluster } = sibling
-  const node = name as NodeId
   const names = arbiterNodesBeside(sibling, node)
-  const host = hostsOf('--host', [options.host], sibling.engine.remote === null ? PORTS.withDaemon : PORTS.signer)[0]!
+  const hasDaemon = isCometbft(sibling.engine) && sibling.engine.remote === null
+  const host = hostsOf('--host', [options.host], hasDaemon ? PORTS.withDaemon : PORTS.signer)[0]!
   const engine = newEngine(sibling, node, host, options.daemon)
-  const folder = resolve(options.out ?? node)
-  const site = options.site ?? node
 
   const { urls, notices } = await askRemaining(sibling, node, names.length, options.url)
-  if (options.force !== true) await checkIsAway(sibling, node, urls)
+  const seen = await Promise.all(urls.map((url) => withSource(genesis, { url: [url] }, (one) => one.cluster(cluster))))
+  const lost = seen.flatMap((facts) => facts?.nodes.filter((one) => one.node === node) ?? [])
+  if (options.force !== true && lost.some(({ up }) => up)) throw stillRuns(node)
+  const site = options.site ?? lost.find((one) => one.site)?.site ?? node
   const known = await verifiedNotices(genesis, [
     ...new Set([...(await noticesIn(genesis, options.ownerChanges)).statements, ...notices]),
   ])
   const lostKeys = keysOfArbiterNode(known.trust, cluster, node)
-  if (options.json !== true) print(`${node} moves to ${host.host}. Its present host can never take part again.`)
-  await confirm(cluster, options.yes, 'repeat the command with --yes')
+  if (!(await mayReplace(cluster, node, options))) return null
 
   const keys = await generateKeyPair()
   const { certificate, announcements } = await signChange(
@@ -72,46 +80,46 @@ export async function replaceHost(name: string, options: ReplaceOptions): Promis
   const priority = names.length - names.indexOf(node)
   const config = siblingConfigText(sibling, { node, site, priority, addresses, engine: engine.settings })
   const { tokens } = sibling.api.files
-  await writeNewFolder(folder, async (path) => {
-    writeNewFiles(path, [
-      { path: CONFIG_FILE, content: config },
-      { path: 'baton.service', content: systemdUnit(genesis.network, node) },
-      { path: 'genesis.json', copyOf: sibling.genesisFile },
-      { path: KEY_FILE, content: await exportPrivateJwk(keys), secret: true },
-      { path: CERTIFICATE_FILE, content: certificate },
-      ...(tokens === undefined ? [] : [{ ...TOKENS_FILE, content: readText(tokens) }]),
-      ...engine.files.map((file) => ({ ...file, path: join(ENGINE_FILES.home, file.path) })),
-    ])
-    await keepNotices(genesis, join(path, DATA_FOLDER), [...known.statements, ...announcements])
-  })
-  await announce(sibling, urls, announcements, folder)
-
-  const { peer, api } = addresses.advertise
-  const { daemon } = engine
-  if (options.json === true)
-    return printJson({ node, folder, peer, api, engineId: daemon?.id ?? null, lostEngineId: daemon?.lostId ?? null })
+  const files = [
+    { path: 'baton.service', content: systemdUnit(genesis.network, node) },
+    { path: 'genesis.json', content: readText(sibling.genesisFile) },
+    { path: KEY_FILE, content: await exportPrivateJwk(keys), secret: true },
+    { path: CERTIFICATE_FILE, content: certificate },
+    ...(tokens === undefined ? [] : [{ ...TOKENS_FILE, content: readText(tokens) }]),
+    ...engine.files.map((file) => ({
+      ...('copyOf' in file ? { content: readFileSync(file.copyOf, 'utf8') } : file),
+      path: join(ENGINE_FILES.home, file.path),
+    })),
+    { path: CONFIG_FILE, content: config },
+  ]
+  const steps = stepsOnHost(sibling, engine)
+  const ticket = { node, cluster, host: host.host, files, notices: [...known.statements, ...announcements], steps }
+  writeNewFile(options.out, `${ticketText(ticket)}\n`, true)
+  await announce(sibling, urls, announcements, options.out)
   const remaining = names.filter((other) => other !== node).join(' and ')
-  print(`The cluster refuses the key of the lost host from now on. The new ${node} is written to ${folder}/.`)
-  print(
-    "If the lost host had the validator's whole key, whoever reads its disk can still sign as the validator.\n\nNext:",
-  )
-  for (const [at, step] of nextSteps(sibling, node, engine, { remaining, peer, api }).entries())
-    print(`  ${at + 1}. ${step.replaceAll('\n', '\n     ')}`)
+  const { daemon } = engine
+  return {
+    site,
+    host: host.host,
+    afterwards: stepsElsewhere(node, engine, remaining, addresses.advertise.peer),
+    ...(daemon && { engineId: daemon.id, lostEngineId: daemon.lostId }),
+  }
 }
 
 /** The names of all arbiter nodes. */
 function arbiterNodesBeside({ genesis, cluster, node: own, file }: Sibling, lost: NodeId): readonly NodeId[] {
-  const names = genesis.clusters.find((one) => one.cluster === cluster)?.arbiter?.members.map(({ node }) => node)
-  if (names === undefined) {
-    const remedy = 'revoke the lost node (baton node revoke), and let a new one join (baton join)'
-    throw refusal(`a control plane decides for ${cluster}, so its nodes need not keep their names`, remedy)
-  }
-  if (!names.includes(lost)) throw refusal(`${cluster} has no node ${lost}`, `name one of ${names.join(', ')}`)
+  const names = genesis.clusters.find((one) => one.cluster === cluster)?.arbiter?.members.map(({ node }) => node) ?? []
+  if (!names.includes(lost))
+    throw refusal(
+      `${cluster} has no arbiter node ${lost}`,
+      `give --config of a node of its cluster, and name one of ${names.join(', ')}`,
+    )
   if (lost === own) throw refusal(`${file} is that of ${lost}`, 'give --config of a node that remains')
   return names
 }
 
 function newEngine({ engine, peers, advertise }: Sibling, node: NodeId, host: Address, typed?: string): NewEngine {
+  if (!isCometbft(engine)) return { settings: {}, files: [], daemon: null }
   const home = homeAt(engine.home)
   const paths = engine.hsm === undefined ? ENGINE_FILES : { home: ENGINE_FILES.home }
   if (engine.remote !== null) {
@@ -162,17 +170,6 @@ async function askRemaining(
   )
 }
 
-async function checkIsAway({ genesis, cluster }: Sibling, lost: NodeId, urls: readonly string[]): Promise<void> {
-  for (const url of urls) {
-    const seen = await withSource(genesis, { url: [url] }, (node) => node.cluster(cluster))
-    if (seen?.nodes.some(({ node, up }) => node === lost && up) !== true) continue
-    throw refusal(
-      `${lost} still runs, as the node at ${url} hears it: nothing was changed`,
-      'check the name, and stop that node. For a host that you cannot stop, add --force',
-    )
-  }
-}
-
 /** The new key ends the old one as an arbiter. Only the revocation also closes its links, over which it could ask for the validator's key. */
 async function signChange(
   { genesis, cluster, authorityUrl }: Sibling,
@@ -182,7 +179,7 @@ async function signChange(
 ): Promise<{ readonly certificate: Jws; readonly announcements: readonly Jws[] }> {
   const { node, key: to } = next
   const [from, now, sign] = [lostKeys.at(-1)!, Date.now() as UnixMs, await ownerSigner(options)]
-  const about = { network: genesis.network, cluster, reason: `the host of ${node} was replaced` }
+  const about = { network: genesis.network, cluster, reason: options.reason }
   const change = { ...about, node, sequence: lostKeys.length, from, to, issuedAt: now }
   const subject = { kind: 'node', node, key: from } as const
   const revocation = { ...about, id: toBase64Url(randomBytes(12)), subject, at: now }
@@ -197,41 +194,45 @@ async function signChange(
 }
 
 /** One node is enough: it tells the others. */
-async function announce({ genesis }: Sibling, url: readonly string[], notices: readonly Jws[], folder: string) {
+async function announce({ genesis }: Sibling, url: readonly string[], notices: readonly Jws[], file: string) {
   try {
     await withSource(genesis, { url }, async (node) => {
       for (const notice of notices) await node.notice(notice)
     })
   } catch (error) {
     throw new BatonError('UNREACHABLE', `the key of the lost host may still count: ${(error as Error).message}`, {
-      remedy: `delete ${folder}, and repeat the command`,
+      remedy: `delete ${file}, and repeat the command`,
       cause: error,
     })
   }
 }
 
-function nextSteps(
-  { engine }: Sibling,
-  node: NodeId,
-  { daemon }: NewEngine,
-  { remaining, peer, api }: Readonly<Record<'remaining' | 'peer' | 'api', string>>,
-): readonly string[] {
-  const lostId = daemon?.lostId ?? 'the id of the lost daemon'
-  const inPeers =
-    daemon === null
-      ? ''
-      : `\nIn their ${ENGINE_FILES.home}/${CONFIG_PATH}, put ${daemon.id}@${daemon.address} in place of ${lostId} in persistent_peers, and the id alone in private_peer_ids.`
+function stepsOnHost({ engine }: Sibling, { daemon }: NewEngine): string[] {
+  if (engine === null) return []
+  if (!isCometbft(engine)) return ['Install the programs that [engine] in baton.toml names, as on the other hosts.']
   return [
     daemon !== null &&
-      `If the validator has sentries, put ${daemon.id} in place of ${lostId} in their private_peer_ids and unconditional_peer_ids, and restart one after the other.`,
-    daemon !== null &&
-      `Install ${programOf(engine)} on the new host, as on the others. On a long or upgraded chain, unpack a snapshot into ${ENGINE_FILES.home}/data.`,
-    engine.passphraseFile !== null && 'Give the new host a passphrase, in the file that engine.passphrase names.',
-    `Move the folder to the new host. Run baton config check baton.toml there, and start it as its baton.service says.`,
-    engine.hsm === undefined
-      ? 'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.\nWith the shards of Horcrux and no backup of the key, add the shard of the lost host on the new one instead. The share on the lost disk then stays valid.'
-      : 'Give the new host the HSM and the file with the PIN that engine.key names. Change the PIN that the lost host had.',
-    `Wait until this reports no engine-behind:\n  baton status --url ${api}`,
-    `For their next start, set the address of ${node} to "${peer}" in the baton.toml of ${remaining}.${inPeers}`,
+      `Install ${programOf(engine)}, as on the other hosts. On a long or upgraded chain, unpack a snapshot into ${ENGINE_FILES.home}/data.`,
+    engine.passphraseFile !== null && 'Give this host a passphrase, in the file that engine.passphrase names.',
+    ...(engine.hsm === undefined
+      ? [
+          'If the cluster has shares, split the key again, and add the new share on every host: baton cometbft split. That also ends the share of the lost host.',
+          'With the shards of Horcrux and no backup of the key, add the shard of the lost host here instead. The share on the lost disk then stays valid.',
+          "If the lost host had the validator's whole key, whoever reads its disk can still sign as the validator.",
+        ]
+      : [
+          'Give this host the HSM and the file with the PIN that engine.key names. Change the PIN that the lost host had.',
+        ]),
   ].filter((step) => step !== false)
+}
+
+function stepsElsewhere(node: NodeId, { daemon }: NewEngine, remaining: string, peer: string): readonly string[] {
+  const address = `For their next start, set the address of ${node} to "${peer}" in the baton.toml of ${remaining}.`
+  if (daemon === null) return [address]
+  const lostId = daemon.lostId ?? 'the id of the lost daemon'
+  return [
+    address,
+    `In their ${ENGINE_FILES.home}/${CONFIG_PATH}, put ${daemon.id}@${daemon.address} in place of ${lostId} in persistent_peers, and the id alone in private_peer_ids.`,
+    `If the validator has sentries, put ${daemon.id} in place of ${lostId} in their private_peer_ids and unconditional_peer_ids, and restart one after the other.`,
+  ]
 }
