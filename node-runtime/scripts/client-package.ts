@@ -13,7 +13,7 @@ const DESCRIPTION = 'The client library of Baton, for Node 26, Cloudflare Worker
 
 /** @returns the packages that are bundled in it */
 export async function writeClientPackage(folder: string): Promise<Component[]> {
-  const { version, license, type, exports } = manifest
+  const { version, license, type, engines, exports } = manifest
   const components = bundledComponents(await writeClientBundles(join(folder, 'dist')))
   bundleTypes([CLIENT_ENTRY], join(folder, 'dist/types'))
   const entries = { '.': exports['./client'], './did': exports['./did'], './package.json': './package.json' }
@@ -23,6 +23,7 @@ export async function writeClientPackage(folder: string): Promise<Component[]> {
     description: DESCRIPTION,
     license,
     type,
+    engines,
     sideEffects: false,
     exports: entries,
   }

@@ -7,6 +7,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"log"
 	"maps"
@@ -52,9 +53,18 @@ func main() {
 	store.Restore(snapshot)
 	http.HandleFunc("POST /raft", func(_ http.ResponseWriter, r *http.Request) {
 		message := new(pb.Message)
-		if body, err := io.ReadAll(r.Body); err == nil && proto.Unmarshal(body, message) == nil {
-			_ = node.Step(r.Context(), message)
+		if body, err := io.ReadAll(r.Body); err != nil || proto.Unmarshal(body, message) != nil {
+			return
 		}
+		if message.GetType() != pb.MsgProp {
+			_ = node.Step(r.Context(), message)
+			return
+		}
+		go func() { // A proposal waits for a leader, and must not hold up the votes behind it.
+			within, cancel := context.WithTimeout(context.Background(), time.Second)
+			defer cancel()
+			_ = node.Step(within, message)
+		}()
 	})
 	http.Handle("/kv/{key}", store)
 	go func() { must(http.ListenAndServe(listen, nil)) }()

@@ -13,7 +13,7 @@ import type { ApiPorts } from './api-ports.ts'
 import { withLateVotes } from './availability.ts'
 import { STREAM_HEADERS } from './block-stream/subscriber.ts'
 import { Subscribers } from './block-stream/subscribers.ts'
-import type { BlockSummary, ChainService, Search } from './node-service.ts'
+import type { BlockSummary, ChainService, FoundTransaction, Search } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
 import { readParameters } from './parameters.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
@@ -181,8 +181,22 @@ async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/tran
     const { places, first, indexed, ...found } = yield* finding
     const transactions = yield* chain.transactionsAt(places)
     const next = transactions.length < places.length ? transactions.at(-1)! : found.next
-    return answerJson(200, { transactions, next: next && renderPlace(next), first, indexed })
+    const proofs = given.proofs === 'true' ? yield* withProofs(chain, transactions) : {}
+    return answerJson(200, { transactions, ...proofs, next: next && renderPlace(next), first, indexed })
   })
+}
+
+function* withProofs(chain: ChainService, found: readonly FoundTransaction[]): LongWork<object> {
+  const transactions: object[] = []
+  const evidence: Record<number, unknown> = {}
+  for (const one of found) {
+    const proven = yield* chain.transaction(one.id)
+    if (proven === null) throw new BatonError('NOT_HERE', `this node cannot prove transaction ${one.id}`)
+    transactions.push({ ...one, signed: proven.bytes, receiptBytes: proven.receiptBytes, proof: proven.proof })
+    evidence[one.height] = proven.evidence
+    yield
+  }
+  return { transactions, evidence }
 }
 
 /** @param asked null: the tip */

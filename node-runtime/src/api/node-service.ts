@@ -415,6 +415,8 @@ export interface ChainService {
    */
   search(search: Search, before: Place | null, limit: number, effects: boolean): LongWork<FoundPlaces> | null
   block(height: Height): LongWork<DecidedBlock | null>
+  /** The block without its transactions, if the index shows that none of them matches. */
+  withoutMatch(search: Search, height: Height): DecidedBlock | null
   summary(height: Height): BlockSummary | null
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
   header(height: Height): DecidedHeader | null

@@ -56,6 +56,10 @@ export const ROUTES = {
         .enum(['true', 'false'], 'must be true or false')
         .optional()
         .describe('Also what matches only by its effects, such as the approval that executed a sale.'),
+      proofs: z
+        .enum(['true', 'false'], 'must be true or false')
+        .optional()
+        .describe('Adds the proof of each transaction, and the `evidence` of each of their blocks once.'),
       before: place.optional().describe('`next` of the page before, or a height.'),
       limit: limit(LIMITS.transactionsPerPage).default(LIMITS.transactionsPerPage),
     }),
@@ -99,7 +103,9 @@ export const ROUTES = {
     id: 'query',
     summary: 'A value of the present state, with its proof',
     query: z.object({
-      path: queryPath.describe('KIND/KEY, such as `record/invoice-1`.'),
+      path: queryPath.describe(
+        'KIND/KEY, such as `record/invoice-1`. A list is `records/PREFIX` or `holdings/ACCOUNT`, and a later page `records;limit=20;after=KEY/PREFIX`, with KEY percent-encoded.',
+      ),
       proofVersion: proofVersion.optional().describe('The newest version of state proofs that the reader verifies: 2.'),
     }),
   },

@@ -94,6 +94,10 @@ const PAGE = {
 export const SIGN_OPTIONS = CALL_OPTIONS.extend({ reference: reference.optional() })
 export const PAGE_OPTIONS = CALL_OPTIONS.extend({ ...PAGE, minHeight: count.optional() })
 export const STATE_OPTIONS = CALL_OPTIONS.extend({ minHeight: count.optional(), maxAgeMs: duration.optional() })
+export const LIST_OPTIONS = STATE_OPTIONS.extend({
+  after: orNull(text),
+  limit: orDigits(positive.max(LIMITS.listedEntries)).optional(),
+})
 export const HISTORY_OPTIONS = STATE_OPTIONS.extend({ from: orNull(transactionId) })
 
 /** These promise a condition, a single execution or a fresh answer, so a call that cannot keep the promise refuses them. */

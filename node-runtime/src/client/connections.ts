@@ -33,6 +33,12 @@ export const CONNECT_MS = 2_000
 export interface Transport {
   /** If its platform has less memory than the longest answer needs. */
   readonly answerBytesMax?: number
+  /** If the platform limits the requests to all nodes together. */
+  readonly connectionsInAll?: number
+  /** Where clients that live for one request keep whether a node is silent. */
+  memoryOf?(url: string): { isSilent: boolean }
+  /** If the platform lets few streams stay open: null when this one may not, or else what gives its place back. */
+  keepStream?(url: string): Promise<(() => void) | null>
   /** For each request. */
   readonly headers: Readonly<Record<string, string>>
   readonly takesCertificates: boolean

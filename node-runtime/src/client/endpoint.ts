@@ -9,17 +9,21 @@ import { jsonIn } from '../platform/text/json-in.ts'
 import type { ApiToken } from './api-token.ts'
 import { type ClientTls, CONNECT_MS, type Connections, type NodeTrust } from './connections.ts'
 import { refuseOutdated } from './outdated-node.ts'
+import { Places, type Taker } from './places.ts'
 import { ReadyConnections } from './ready-connections.ts'
 import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
 import { transport } from './transport.ts'
+import { originFailure, TurnedAway, turnedAwayBy } from './turned-away.ts'
 import { after, onAbort, TIMER_MAX_MS, unlessAborted } from './waiting.ts'
 
 const NO_NODE = ', not as a node does: another program or a proxy has its port'
 
 export interface EndpointOptions {
   readonly connections: number
+  /** If it shares these connections with other nodes. */
+  readonly places?: Places | undefined
   /** Time limit from the request to its complete answer. */
   readonly attemptMs: number
   /** It is asked through the company's proxy, if there is one, and gets no probes. Nodes are always asked directly. */
@@ -81,9 +85,7 @@ export class Endpoint {
   #openCalls = 0
   /** Each serves one stream or probe. Null after `close`. */
   #singles: Set<Connections> | null = new Set()
-  /** Requests that wait for a connection, oldest first. */
-  readonly #queue = new Set<() => void>()
-  #freeConnections: number
+  readonly #places: Places
   readonly #origin: string
   /** Of a proxy that serves the API under a path. */
   readonly #basePath: string
@@ -93,14 +95,27 @@ export class Endpoint {
   /** @param url from `normalizeUrl` */
   constructor(
     url: string,
-    { connections, attemptMs, isControlPlane = false, tls = {}, token, suspectAfterMs, mayBeShared }: EndpointOptions,
+    {
+      connections,
+      places,
+      attemptMs,
+      isControlPlane = false,
+      tls = {},
+      token,
+      suspectAfterMs,
+      mayBeShared,
+    }: EndpointOptions,
   ) {
     const { origin } = new URL(url)
     this.url = url
     this.#origin = origin
     this.#basePath = url.slice(origin.length)
     this.#attemptMs = attemptMs
-    this.silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
+    this.silence = new SilenceWatch(
+      () => this.#probe(),
+      suspectAfterMs,
+      isControlPlane ? undefined : transport.memoryOf?.(url),
+    )
     const secret = token?.for(url)
     this.#headers =
       secret === undefined ? transport.headers : { ...transport.headers, authorization: `Bearer ${secret}` }
@@ -112,8 +127,7 @@ export class Endpoint {
       mayUseProxy: isControlPlane,
     })
     this.#prober = isControlPlane ? null : transport.connect(origin, { count: 1, ...this.#trust })
-    // For the pool, 0 means no limit.
-    this.#freeConnections = connections || Number.POSITIVE_INFINITY
+    this.#places = places ?? new Places(connections)
   }
 
   /**
@@ -125,16 +139,13 @@ export class Endpoint {
     const endsAt = performance.now() + withinMs
     const unwatch = request.onTrouble === undefined ? null : this.silence.watch(request.onTrouble)
     this.#openCalls += 1
+    const taker: Taker = { node: this.silence }
     try {
-      if (this.#freeConnections > 0) this.#freeConnections -= 1
-      else await this.#awaitConnection(withinMs, signal)
-      try {
-        if (request.isWanted?.() === false) throw this.#unreachable('another node has answered')
-        return await this.#send(request, endsAt - performance.now())
-      } finally {
-        this.#passConnectionOn()
-      }
+      if (!this.#places.take(taker)) await this.#awaitPlace(taker, withinMs, signal)
+      if (request.isWanted?.() === false) throw this.#unreachable('another node has answered')
+      return await this.#send(request, endsAt - performance.now(), taker)
     } finally {
+      this.#places.leave(taker)
       this.#openCalls -= 1
       unwatch?.()
     }
@@ -195,28 +206,16 @@ export class Endpoint {
     return connection
   }
 
-  #awaitConnection(withinMs: number, signal: AbortSignal | undefined): Promise<void> {
+  #awaitPlace(taker: Taker, withinMs: number, signal: AbortSignal | undefined): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const leave = (cause: unknown) => {
-      this.#queue.delete(resolve)
-      reject(this.#unreachable(reasonOf(cause), cause))
-    }
+    const leave = (cause: unknown) => reject(this.#unreachable(reasonOf(cause), cause))
     const timer = withinMs < TIMER_MAX_MS ? setTimeout(() => leave(timeIsOver()), withinMs) : undefined
     const unlisten = signal && onAbort(signal, () => leave(signal.reason))
-    this.#queue.add(resolve)
+    this.#places.queue(taker, resolve)
     return promise.finally(() => {
       clearTimeout(timer)
       unlisten?.()
     })
-  }
-
-  #passConnectionOn(): void {
-    const [next] = this.#queue
-    if (next === undefined) this.#freeConnections += 1
-    else {
-      this.#queue.delete(next)
-      next()
-    }
   }
 
   async #probe(): Promise<'well' | 'cut-off'> {
@@ -234,10 +233,10 @@ export class Endpoint {
     await connection.close()
   }
 
-  async #send(request: EndpointRequest, withinMs: number): Promise<unknown> {
+  async #send(request: EndpointRequest, withinMs: number, taker: Taker): Promise<unknown> {
     const sentAt = performance.now()
     this.#ready.used(sentAt)
-    const { status, headers, text } = await this.#exchange(this.#pool, request, withinMs)
+    const { status, headers, text } = await this.#exchange(this.#pool, request, withinMs, taker)
     const isSuccess = status === 200 || request.alsoGood?.includes(status) === true
     this.silence.answered(performance.now() - sentAt, isSuccess)
     if (!isSuccess) throw this.#codedError(status, headers, text)
@@ -251,9 +250,10 @@ export class Endpoint {
   }
 
   /** LM10: ends after `attemptMs`, however the node spreads its answer over that time. @throws BatonError UNREACHABLE */
-  async #exchange(through: Connections, request: EndpointRequest, withinMs = Number.POSITIVE_INFINITY) {
+  async #exchange(through: Connections, request: EndpointRequest, withinMs = Number.POSITIVE_INFINITY, taker?: Taker) {
     const { method, path, body, contentType, signal, onRepeat, onTrouble } = request
     const ended = new AbortController()
+    if (taker !== undefined) taker.evict = () => ended.abort(new TookTooLong())
     const cancelDeadline = after(Math.min(withinMs, this.#attemptMs), () =>
       ended.abort(withinMs < this.#attemptMs ? timeIsOver() : new TookTooLong()),
     )
@@ -300,16 +300,25 @@ export class Endpoint {
     const answer = jsonIn(text)
     const stop = answer === null ? stopInAnswer(headers, text) : null
     if (stop !== null) return this.#unreachable(stop.message, stop, stop.remedy)
+    const coded = codedErrorIn(answer)
+    if (coded) return coded
+    const ofWay = turnedAwayBy(status, text) ?? originFailure(status)
+    if (ofWay !== null) return this.#unreachable(ofWay.message, ofWay, ofWay.remedy)
     const who = answer === null ? NO_NODE : ''
-    return codedErrorIn(answer) ?? this.#unreachable(`${describeAnswer(status, answer)}${who}`)
+    return this.#unreachable(`${describeAnswer(status, answer)}${who}`)
   }
 
   #unreachable(why: string, cause?: unknown, remedy = tlsFailure(cause)?.remedy): BatonError {
-    return new BatonError('UNREACHABLE', `no answer from ${this.url}: ${why}`, {
-      remedy: remedy ?? 'check that the node runs, and that --url is its API address',
-      details: { url: this.url },
-      cause,
-    })
+    const isStopped = cause instanceof TurnedAway
+    return new BatonError(
+      'UNREACHABLE',
+      `${isStopped ? 'the request did not reach' : 'no answer from'} ${this.url}: ${why}`,
+      {
+        remedy: (isStopped ? cause.remedy : remedy) ?? 'check that the node runs, and that --url is its API address',
+        details: { url: this.url },
+        cause,
+      },
+    )
   }
 }
 

@@ -18,6 +18,9 @@ export { BatonError, type ErrorCode } from '@baton/shared/base/errors'
 export type { ClusterId, Hash, NetworkId, NodeId, PublicKey } from '@baton/shared/base/ids'
 export type { OwnedAction, Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
 export type { Action, Receipt } from '@baton/shared/core/chain/types'
+export type { Holding, ListedRecord, ListOptions } from '@baton/shared/core/ledger/built-in/lists'
+export type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
+export type { Asset } from '@baton/shared/core/ledger/owned/assets'
 export type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 export type { Genesis } from '@baton/shared/formats/genesis/genesis'
 export type {
@@ -68,6 +71,7 @@ export {
 export { SealError } from './sealed/seal-error.ts'
 export type { PageOptions, ProvenPage, TransactionPage } from './search.ts'
 export { type ReadyTransaction, type Signer, signAction, signActions, signMint, signPut, signTransfer } from './sign.ts'
+export type { HoldingPage, ListPage, ReadOptions, RecordPage } from './typed-reads.ts'
 export { verifyAnswer } from './verify-answer.ts'
 
 /** Parses a genesis document. @throws BatonError GENESIS_INVALID */

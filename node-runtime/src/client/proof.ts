@@ -7,6 +7,7 @@ import { verifyInclusion } from '@baton/shared/base/merkle/merkle'
 import type { ClusterVote } from '@baton/shared/core/chain/blocks/cluster-votes'
 import { decodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import type { OpenedHeader } from '@baton/shared/core/chain/proofs/decided-header'
 import { verifyTransactionProof } from '@baton/shared/core/chain/proofs/transaction-proof'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
@@ -57,12 +58,29 @@ export function transactionIn({ members }: BookTrust, bytes: Uint8Array): AnyTra
   throw notProven('it is from another network of this name, such as a rehearsal: its transaction names another genesis')
 }
 
-/** @throws BatonError PROOF_INVALID when the answer does not prove the transaction */
-export async function verifyProof(trust: BookTrust, wanted: Hash, answer: unknown): Promise<DecidedTransaction> {
-  const { signed, receiptBytes, proof, evidence } = readSaid(transactionProofSchema, answer)
+const sharedPartSchema = transactionProofSchema.pick({ evidence: true })
+const ownPartSchema = transactionProofSchema.omit({ evidence: true })
+
+/** @internal The verified headers of a block and of the next one, which all proofs of that block share. @throws BatonError PROOF_INVALID */
+export async function openEvidence(trust: BookTrust, said: unknown) {
+  const { evidence } = readSaid(sharedPartSchema, { evidence: said })
   if (evidence === null) throw notProven('the node does not have the masters of this block')
-  if (transactionId(sha256, signed) !== wanted) throw notProven('the answer has another transaction')
   const block = await openHeader(trust, evidence.block)
+  const next = evidence.next && (await openHeader(trust, evidence.next))
+  if (next !== null && next.header.previous !== block.hash) throw notProven('the next block follows another block')
+  return { block, next }
+}
+
+/** @param shared those of the answer's block, if they are verified already @throws BatonError PROOF_INVALID when the answer does not prove the transaction */
+export async function verifyProof(
+  trust: BookTrust,
+  wanted: Hash,
+  answer: unknown,
+  shared?: Promise<{ readonly block: OpenedHeader; readonly next: OpenedHeader | null }>,
+): Promise<DecidedTransaction> {
+  const { block, next } = await (shared ?? openEvidence(trust, Object(answer).evidence))
+  const { signed, receiptBytes, proof } = readSaid(ownPartSchema, answer)
+  if (transactionId(sha256, signed) !== wanted) throw notProven('the answer has another transaction')
   const { height, time, transactionsRoot } = block.header
   if (!verifyInclusion(sha256, transactionsRoot, signed, proof.transaction))
     throw notProven('the transaction is not in the block')
@@ -75,9 +93,7 @@ export async function verifyProof(trust: BookTrust, wanted: Hash, answer: unknow
     bytes: signed,
     transaction: transactionIn(trust, signed),
   }
-  if (evidence.next === null) return { ...proven, receipt: null }
-  const next = await openHeader(trust, evidence.next)
-  if (next.header.previous !== block.hash) throw notProven('the next block follows another block')
+  if (next === null) return { ...proven, receipt: null }
   const { result } = next.header
   if (
     proof.parts.height !== height ||

@@ -1,26 +1,29 @@
 /** The `proven…` calls of the client: each asks one node after the other, until one of them has proven the whole answer (API21). */
 
 import { BatonError } from '@baton/shared/base/errors'
+import { hash } from '@baton/shared/base/id-schemas'
 import type { Hash, Height, Jws } from '@baton/shared/base/ids'
 import { isoDate } from '@baton/shared/base/iso-date'
+import { listOf } from '@baton/shared/base/json-text'
 import { LIMITS } from '@baton/shared/base/limits'
 import { effectsOf } from '@baton/shared/core/chain/transactions/effects'
 import { type BlockMark, type Continuation, givesUp } from '@baton/shared/formats/members/continuation'
 import { type MemberList, newestSet } from '@baton/shared/formats/members/member-list'
 import { isContinuationNotice } from '@baton/shared/trust/continuation-notice'
 import type { BookTrust } from '@baton/shared/trust/notice-book'
+import * as z from 'zod'
 import { hasEffectFor, isFoundBy } from '../api/matches.ts'
 import type { Search } from '../api/node-service.ts'
-import { lacks, notProven, readSaid } from '../api/open-header.ts'
+import { height, lacks, notProven, readSaid } from '../api/open-header.ts'
 import type { Stale } from '../api/stale.ts'
 import { areProven, requireProven } from './ask-changes.ts'
 import { type BlockPage, type BlockRange, rangePath } from './block-range.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
 import type { KnownNetwork } from './known-network.ts'
 import type { NoticeSurvey } from './notice-survey.ts'
-import { type ProvenTransaction, verifyProof } from './proof.ts'
+import { type DecidedTransaction, openEvidence, type ProvenTransaction, verifyProof } from './proof.ts'
 import { type Anchor, makeProof, type SavedProof, type Subject } from './proof-file.ts'
-import { nodeSource, SEARCH_RETRY_MS } from './proof-source.ts'
+import { nodeSource, nullFor, SEARCH_RETRY_MS } from './proof-source.ts'
 import { type ProvenBlock, verifyBlock, verifyBlocks } from './proven-block.ts'
 import { type ProvenHistory, proveHistory } from './proven-history.ts'
 import { type ProvenAnswer, Prover } from './prover.ts'
@@ -32,6 +35,11 @@ const PROOFS_AT_ONCE = 8
 const NEXT_BLOCK_PAUSE_MS = 100
 /** A node whose next block is so much later than the heartbeat block lags or lies. */
 const OVERDUE_MS = 2_000
+
+const provenPageSchema = pageSchema.extend({
+  transactions: listOf(z.looseObject({ id: hash, height })),
+  evidence: z.record(z.string(), z.unknown()).optional(),
+})
 
 /** A true answer can be old. These refuse it then, and another node is asked. */
 export interface Freshness {
@@ -243,21 +251,33 @@ async function transactionAt(
   attempt: Attempt,
   id: Hash,
   blocks: Map<Height, Promise<ProvenBlock>>,
+  fromPage?: Promise<DecidedTransaction>,
 ): Promise<ProvenTransaction> {
-  const proven = await verifyProof(attempt.trust, id, await attempt.get(`/v1/transactions/${id}`))
+  const proven = await (fromPage ?? verifyProof(attempt.trust, id, await attempt.get(`/v1/transactions/${id}`)))
   if (proven.receipt !== null) return proven
   const { height } = proven
   if (!blocks.has(height)) blocks.set(height, blockAt(attempt, height).catch(lacks(`block ${height}`)))
   return (await blocks.get(height)!).transactions.find((one) => one.id === id)!
 }
 
+/** A node of 0.6.0 refuses the parameter, and is then asked for each proof. */
+function withProofs(get: Get, path: string): Promise<unknown> {
+  return get(`${path}&proofs=true`).catch((error: unknown) => nullFor('BAD_REQUEST')(error) ?? get(path))
+}
+
 async function pageAt(attempt: Attempt, search: Search, options: PageOptions): Promise<ProvenPage> {
   const { limit = LIMITS.transactionsPerPage, before } = options
-  const { transactions: listed, next, indexed } = readSaid(pageSchema, await askPage(attempt.get, search, options))
+  const page = await askPage((path) => withProofs(attempt.get, path), search, options)
+  const { transactions: listed, next, indexed, evidence } = readSaid(provenPageSchema, page)
   if (listed.length > limit) throw notProven('it has more transactions than were asked for')
   const blocks = new Map<Height, Promise<ProvenBlock>>()
-  const one = async ({ id }: { readonly id: Hash }) => {
-    const proven = await transactionAt(attempt, id, blocks).catch(lacks(`transaction ${id}`))
+  const headers = new Map<number, ReturnType<typeof openEvidence>>()
+  const one = async (said: (typeof listed)[number]) => {
+    const { id, height } = said
+    const shared = () =>
+      headers.get(height) ?? headers.set(height, openEvidence(attempt.trust, evidence?.[height])).get(height)
+    const fromPage = evidence && verifyProof(attempt.trust, id, said, shared())
+    const proven = await transactionAt(attempt, id, blocks, fromPage).catch(lacks(`transaction ${id}`))
     if (proven.transaction !== null && isFoundBy(search, proven.transaction)) return proven
     const executed = await attempt.prover.named(id)
     const effects = effectsOf(executed.transaction, executed.receipt, await attempt.prover.proposalsOf(executed))

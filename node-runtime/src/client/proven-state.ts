@@ -33,12 +33,12 @@ const entrySchema = z.object({
 export const saidStateSchema = z.object({
   height,
   proof: entrySchema.extend({ result: partsSchema }).nullable(),
-  reads: z.object({ result: partsSchema, entries: z.array(entrySchema).max(LIMITS.provenEntries) }).optional(),
+  reads: z.object({ result: partsSchema, entries: z.array(entrySchema).max(LIMITS.listedEntries) }).optional(),
 })
 
 /** Entries, the result that has their state root, and the header that certifies that result. @internal */
 export const stateProofSchema = z.object({
-  entries: z.array(entrySchema).max(LIMITS.provenEntries + 1),
+  entries: z.array(entrySchema).max(LIMITS.listedEntries + 1),
   result: partsSchema,
   header: headerSchema,
 })

@@ -45,8 +45,15 @@ export class SilenceWatch {
   #probedAt = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | null = null
 
-  /** @param suspectAfterMs the shortest of the network, if it is known */
-  constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY) {
+  readonly #memory: { isSilent: boolean }
+
+  /**
+   * @param suspectAfterMs the shortest of the network, if it is known
+   * @param memory shared with other clients. A node that they found silent is avoided until it answers a probe
+   */
+  constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY, memory = { isSilent: false }) {
+    this.#memory = memory
+    if (memory.isSilent) this.#condition = 'silent'
     this.#suspectAfterMs = suspectAfterMs
     this.#probe = probe
   }
@@ -176,6 +183,7 @@ export class SilenceWatch {
 
   #becomes(condition: Condition): void {
     this.#condition = condition
+    this.#memory.isSilent = condition === 'silent'
     if (condition !== 'well') for (const onTrouble of this.#calls) onTrouble()
   }
 

@@ -21,6 +21,9 @@ import type { Discovery } from './discovery.ts'
 import { type Endpoint, fellSilent } from './endpoint.ts'
 import { worthRetrying } from './retry.ts'
 import { parametersOf } from './search.ts'
+import { transport } from './transport.ts'
+import { isTurnedAway } from './turned-away.ts'
+import { sleep } from './waiting.ts'
 
 /** A block reaches all nodes that are well within this time. It is also the time that a node has for its answer. */
 const BEHIND_MS = 1_000
@@ -29,6 +32,7 @@ const BEHIND_MS = 1_000
 const SILENT_MIN_MS = 3 * LIMITS.subscriberAliveMs
 /** A stream that has reached the tip leaves a node sooner, up to `tries` times in a row. After that, all nodes may be slow. */
 const HASTE = { silentMs: 1.5 * LIMITS.subscriberAliveMs, tries: 3 }
+const POLL_MS = 500
 const PAUSES = { firstMs: 50, mostMs: 1_000 }
 /** As JSON, a block of texts that need escapes has eight times its bytes. Its receipts come on top. */
 const EVENT_CHARACTERS = 64 * LIMITS.blockBytes
@@ -90,7 +94,7 @@ export class Subscription {
         try {
           if (endpoint === null)
             throw new BatonError('UNREACHABLE', 'no node is known, and the control plane did not answer')
-          endpoint = yield* this.#from(endpoint)
+          endpoint = yield* this.#served(endpoint)
         } catch (error) {
           this.#ended.throwIfAborted()
           if (!(error instanceof BatonError)) throw error
@@ -104,9 +108,24 @@ export class Subscription {
     }
   }
 
-  /** Returns a node that is ahead of this one. @throws BatonError */
-  async *#from(endpoint: Endpoint): AsyncGenerator<ShownBlock, Endpoint> {
+  /** API37: a stream that may not stay open is read up to the tip, and opened again after a pause. Returns a node that is ahead of this one. */
+  async *#served(endpoint: Endpoint): AsyncGenerator<ShownBlock, Endpoint> {
     const lag = new LagWatch(() => this.#able().filter((other) => other !== endpoint), this.#ended)
+    for (;;) {
+      const release = await transport.keepStream?.(endpoint.url)
+      try {
+        const ahead = yield* this.#from(endpoint, lag, release !== null)
+        if (ahead !== null) return ahead
+      } finally {
+        release?.()
+      }
+      await sleep(POLL_MS, this.#ended)
+      this.#ended.throwIfAborted()
+    }
+  }
+
+  /** Returns a node that is ahead of this one; null at the tip, unless the stream stays open. @throws BatonError */
+  async *#from(endpoint: Endpoint, lag: LagWatch, staysOpen: boolean): AsyncGenerator<ShownBlock, Endpoint | null> {
     const silentMs = Math.max(SILENT_MIN_MS, this.#options.attemptMs)
     const parameters = parametersOf({ from: this.#next, ...this.#options.filter })
     const patienceMs = () => (this.#hastyTries > 0 ? HASTE.silentMs : silentMs)
@@ -119,7 +138,7 @@ export class Subscription {
         this.#quiet.clear()
         void this.#nodes.discovery?.refresh()
         const ahead = lag.aheadOf(this.#next)
-        if (ahead !== null) return ahead
+        if (ahead !== null || !staysOpen) return ahead
       } else if (event.event === 'block') {
         yield this.#accepted(event, endpoint)
         this.#ended.throwIfAborted()
@@ -169,7 +188,7 @@ export class Subscription {
     if (failed !== null) {
       // A node that was serving gets a second connection: it may have cut a caller that read too slowly.
       if (this.#trouble !== null) trouble.tried.add(failed)
-      if (!worthRetrying(error)) this.#refusals.set(failed, error)
+      if (!worthRetrying(error) || isTurnedAway(error)) this.#refusals.set(failed, error)
       else if (error.code === 'UNREACHABLE') failed.silence.failed()
     }
     this.#trouble = trouble

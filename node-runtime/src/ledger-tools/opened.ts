@@ -11,7 +11,7 @@ export interface Opener {
 }
 
 /** The fields under which an answer has further records. What an application or a caller has put elsewhere stays as it is. */
-const NESTED = ['versions', 'ownerChanges', 'transaction', 'action', 'actions', 'effects', 'details']
+const NESTED = ['records', 'versions', 'ownerChanges', 'transaction', 'action', 'actions', 'effects', 'details']
 
 /**
  * A copy in which each sealed record has `readers` and `sealed`. That is `opened` if `value` is now its text, and else the reason why not.

@@ -5,7 +5,7 @@
 import { BatonError } from './errors.ts'
 
 /** `error code: 1027` in plain text; `Error 1027` in HTML, also with tags between the two. */
-const ERROR_PAGE = /\berror(?: code:)?(?:\s|<[^<>]{0,200}>){1,50}(1010|1015|1020|1027|1103)\b/i
+const ERROR_PAGE = /\berror(?: code:)?(?:\s|<[^<>]{0,200}>){1,50}(1003|1010|1015|1016|1020|1027|1103)\b/i
 /** Of `volume of requests`, `duration`, `rows read` or `rows written`. */
 const FREE_TIER = /Exceeded allowed ([a-z ]{1,40}) in Durable Objects free tier/
 const SPENDING_CAP = "Exceeded the account's spending cap for Durable Objects"
@@ -25,10 +25,16 @@ export function stopInAnswer(headers: Readonly<Record<string, unknown>>, page: s
 
 /** Null for any other page. */
 export function limitInPage(page: string): BatonError | null {
-  const code = ERROR_PAGE.exec(page)?.[1]
+  const code = codeInPage(page)
   if (code === undefined) return null
   if (code in SECURITY_SETTINGS) return notLetThrough(`${SECURITY_SETTINGS[code]} [error ${code}]`)
-  return code === '1027' ? freePlan('error 1027') : spendingLimit('error 1103, which can have other causes')
+  if (code === '1103') return spendingLimit('error 1103, which can have other causes')
+  return code === '1027' ? freePlan('error 1027') : null
+}
+
+/** Of the error pages that Baton explains. */
+export function codeInPage(page: string): string | undefined {
+  return ERROR_PAGE.exec(page)?.[1]
 }
 
 /** Also a disk that takes no write. Null for any other exception. */

@@ -33,7 +33,8 @@ export type Act = (typeof ACTS)[number]
 
 export type Step =
   /** Baton repairs this by itself. The time counts from the first diagnosis that has this step, if no further fault comes. */
-  | { readonly kind: 'wait'; readonly withinMs: number }
+  /** `isHeldUp`: that time begins when an operator has ended the other problems. */
+  | { readonly kind: 'wait'; readonly withinMs: number; readonly isHeldUp?: true }
   /** `on`: in the folder of that node, as its user. Null: on any machine, with an operator token of `cluster`. */
   | {
       readonly kind: 'run'

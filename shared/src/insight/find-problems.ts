@@ -34,20 +34,33 @@ export function findProblems(network: InNetwork): readonly Problem[] {
   const places = placesIn(network)
   const all = PROBLEM_CODES.flatMap((code) => places[PROBLEMS[code].of].flatMap((place) => problemsAt(code, place)))
   const found = withoutContradictions(isBlind(overview) ? all.filter(isSeenOnHost) : all)
-  return rootsFirst(withRepeats(found.sort(causeFirst), overview.clusters), chain === 'moves')
+  const ordered = rootsFirst(withRepeats(found.sort(causeFirst), overview.clusters), chain === 'moves')
+  return ordered.map((one) => withHeldUpWait(one, ordered, chain === 'moves'))
+}
+
+/** DG4: no time is promised for a repair that a fault may hold up, which only an operator can end. */
+function withHeldUpWait(problem: Problem, all: readonly Problem[], moves: boolean): Problem {
+  const isNear = (root: Problem) => !moves || root.cluster === null || root.cluster === problem.cluster
+  if (needsOperator(problem) || !all.some((root) => holdsUp(root) && isNear(root))) return problem
+  return {
+    ...problem,
+    plan: { ...problem.plan, steps: problem.plan.steps.map((step) => ({ ...step, isHeldUp: true })) },
+  }
+}
+
+function holdsUp(root: Problem): boolean {
+  if (!needsOperator(root) || root.repeats || root.code === 'no-failover') return false
+  const isWarning = root.alert === undefined ? root.severity === 'notice' : !isFault(root.alert, false)
+  return !isWarning || hasTrait(root.alert ?? '', 'holds-up')
 }
 
 /**
  * DG4: while one problem forbids stopping a node, no other one advises that. A stop goes with the steps after it, and a restart loses only those nodes. The
- * page on restarts takes their place. An outage is exempt: its vote is lost already.
+ * page on restarts takes their place.
  */
 function withoutContradictions(problems: readonly Problem[]): Problem[] {
-  const isOut = ({ cluster }: Problem, node: NodeId) =>
-    problems.some((one) => one.broken && one.cluster === cluster && one.nodes.includes(node))
+  const mustRun: readonly string[] = problems.flatMap((one) => one.mustRun ?? [])
   return problems.map((problem) => {
-    const mustRun: readonly string[] = problems
-      .flatMap((one) => one.mustRun ?? [])
-      .filter((node) => !isOut(problem, node))
     const allowed = (steps: readonly Step[]): readonly Step[] => {
       const at = steps.findIndex(
         (step) => isAct(step, 'stop', 'restart') && step.on.some((node) => mustRun.includes(node)),
@@ -141,9 +154,7 @@ function rootsFirst(problems: readonly Problem[], moves: boolean): readonly Prob
   const precedes = (root: Problem, effect: Problem) => {
     if (root.alert !== undefined && explains(root, effect)) return true
     if (isSeenOnHost(root) && concerns(effect, root.nodes[0]!) && !effect.code.startsWith('control-plane')) return true
-    if (!needsOperator(root) || needsOperator(effect) || root.repeats || root.code === 'no-failover') return false
-    const isWarning = root.alert === undefined ? root.severity === 'notice' : !isFault(root.alert, false)
-    if (isWarning && !hasTrait(root.alert ?? '', 'holds-up')) return false
+    if (needsOperator(effect) || !holdsUp(root)) return false
     // A wait that costs no vote need not keep an operator from the fault of another member.
     return !moves || !effect.broken || root.cluster === null || root.cluster === effect.cluster
   }

@@ -156,7 +156,10 @@ const TABLE = {
     isWide: true,
     severity: 'outage',
     find: (place) =>
-      Boolean(waitingForControlPlane(place)?.length) && { subject: waitingForControlPlane(place)!.join(', ') },
+      Boolean(waitingForControlPlane(place)?.length) && {
+        subject: waitingForControlPlane(place)!.join(', '),
+        ...keepRunning(votingWithoutArbiter(place)),
+      },
     sentence: (names) => `The control plane is out of reach, and ${names} cannot vote without it.`,
     remedy: ({ overview, nodes }) => reachControlPlane(overview, nodes),
   },
@@ -367,7 +370,10 @@ const TABLE = {
     find: ({ node: { node, role, waits }, cluster, isLed }) =>
       waits !== undefined &&
       !holdsVote(waits) &&
-      (role !== 'standby' || isLed) && { detail: waitLine(waits, node, cluster.cluster) },
+      (role !== 'standby' || isLed) && {
+        detail: waitLine(waits, node, cluster.cluster),
+        mustRun: names(cluster.nodes.filter((other) => other.up && other.node !== node)),
+      },
     sentence: (name) => `${name} has restarted, and is not ready for a fault yet.`,
     remedy: removeObstacle,
     note: 'Stop no other node of its cluster meanwhile.',
@@ -470,6 +476,11 @@ export type NotedCode = {
 
 export const PROBLEMS: Readonly<Record<ProblemCode, ProblemRow>> = TABLE
 export const PROBLEM_CODES = Object.keys(TABLE) as readonly ProblemCode[]
+
+/** Those that still vote while the control plane is away. */
+function votingWithoutArbiter({ overview, outcomes }: InNetwork): readonly ClusterFacts[] {
+  return overview.clusters.filter(({ arbiters }, at) => arbiters === null && outcomes[at]!.outcome === 'unaffected')
+}
 
 /** EL13: without its arbiter, a master needs its whole sync set, and after a restart every node. */
 function keepRunning(clusters: readonly ClusterFacts[], ...said: readonly string[]): Found {

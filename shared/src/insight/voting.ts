@@ -63,8 +63,9 @@ export function votingIn(facts: ClusterFacts): Voting | null {
   const voting = votingByEngines(facts)
   // An engine that waits for a signature gets no new block, so its last blocks still have the vote.
   const master = facts.nodes.find((node) => node.role === 'master' && node.up && hasAlert(node, 'stalled'))
-  if (voting?.state !== 'votes' || master === undefined) return voting
-  return { ...voting, state: 'held-back', why: `its master ${master.node} waits for a standby` }
+  if (voting === null || !(voting.state === 'votes' || voting.isGuarded) || master === undefined) return voting
+  const { isGuarded: _, ...rest } = voting
+  return { ...rest, state: 'held-back', why: `its master ${master.node} waits for a standby` }
 }
 
 /** From the reports of the engines alone. Null when there are none. */

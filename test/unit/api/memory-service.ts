@@ -87,6 +87,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
     changeProofs: () => ({ changes: [], more: false }),
     members: (height) => ({ height, set: newestSet(ORIGIN.members), changes: [], open: [], keys: {} }),
     summary: () => null,
+    withoutMatch: () => null,
     overview: () => ({
       network: service.known.network,
       at: 0 as never,

@@ -132,9 +132,10 @@ export class BlockEvents {
 
   /** JSON has no line break, so a block is one line of data. */
   *#eventOf(chain: ChainService, { height, reader: { filter } }: Wish): LongWork<Buffer> {
-    const found = this.#filtered?.block.header.height === height ? this.#filtered : yield* chain.block(height)
+    const bare = filter && chain.withoutMatch(filter, height)
+    const found = bare ?? (this.#filtered?.block.header.height === height ? this.#filtered : yield* chain.block(height))
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
-    if (filter !== null) this.#filtered = found
+    if (filter !== null && bare === null) this.#filtered = found
     yield
     const data = stringify(filter === null ? renderBlock(found) : yield* filteredBlock(chain, found, filter))
     yield

@@ -399,7 +399,11 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
     body: named(
       'TransactionPage',
       z.object({
-        transactions: z.array(z.object({ id: hash, height: count, index: count, time, transaction, receipt })),
+        transactions: z.array(z.looseObject({ id: hash, height: count, index: count, time, transaction, receipt })),
+        evidence: z
+          .record(text, anyObject.nullable())
+          .optional()
+          .describe('With `proofs`, by height. Each transaction then also has `signed`, `receiptBytes` and `proof`.'),
         next: text.nullable().describe('`before` of the next page; null at the end.'),
         first: count.describe('The node has searched the blocks from this height to `indexed`.'),
         indexed: count,

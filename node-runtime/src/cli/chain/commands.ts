@@ -93,7 +93,7 @@ function addQuery(program: Command) {
   const command = program
     .command('query')
     .description(
-      'read records, balances and transactions; the kinds are record, history, signatures or recovery KEY; account, guardian, minter or key ACCOUNT; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance ACCOUNT/MEMBER/NAME; namespace or setting NAME',
+      'read records, balances and transactions; the kinds are record, history, signatures or recovery KEY; account, guardian, minter or key ACCOUNT; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance ACCOUNT/MEMBER/NAME; namespace or setting NAME; the lists are records PREFIX and holdings ACCOUNT',
     )
     .argument('<kind>', 'what to read, such as record')
     .argument('<key>', 'which one, such as the key of the record')
@@ -102,6 +102,8 @@ function addQuery(program: Command) {
     .option(...SAVE_OPTION)
     .option(...ARCHIVE_OPTION)
     .option(...ARCHIVE_CHANGES_OPTION)
+    .option('--after <key>', 'for lists: continue after this key, which is `next` of the page before')
+    .option('--count <entries>', 'for lists: the size of the page (default and most: 100)', wholeNumber)
     .option('--min-height <height>', 'with --genesis: refuse a state from before this height', wholeNumber)
     .option('--max-age <duration>', 'with --genesis: refuse a state that is older, such as 30s')
     .option(...APPLICATION_OPTION)

@@ -9,6 +9,7 @@ import { BatonClient } from '../../client/baton-client.ts'
 import type { BlockPage } from '../../client/block-range.ts'
 import { nodeUrls } from '../../client/node-urls.ts'
 import { STALE_READS } from '../../client/stale-reads.ts'
+import { byIndex } from '../../ledger-tools/export/by-index.ts'
 import { type Cell, CSV_START, csvLine } from '../../ledger-tools/export/csv.ts'
 import { openOutput } from '../../ledger-tools/export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from '../../ledger-tools/export/rows.ts'
@@ -71,7 +72,8 @@ export async function exportChain(what: string, options: Options['export']): Pro
     const proposal = (id: Hash) =>
       archive?.prover().transaction(id) ?? (trust === null ? client().transaction(id) : client().provenTransaction(id))
     // Before the file is made: a wrong range leaves nothing behind.
-    let page = await read(from)
+    const indexed = search !== null && trust === null && from <= to ? await byIndex(client(), search, from, to) : null
+    let page = indexed === null ? await read(from) : { blocks: indexed, next: null }
     const output = await openOutput(out)
     let isWhole = false
     try {

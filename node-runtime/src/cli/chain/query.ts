@@ -1,5 +1,6 @@
 import { BatonError } from '@baton/shared/base/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
+import { LISTS, listPath } from '@baton/shared/core/ledger/built-in/lists'
 import { OWNED_QUERIES } from '@baton/shared/core/ledger/owned/owned-queries'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { envelopeIn, open } from '../../client/sealed/envelope.ts'
@@ -7,20 +8,32 @@ import { type Opener, withOpened } from '../../ledger-tools/opened.ts'
 import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
 import { print, printJson, printWarning } from '../../platform/program/command-io.ts'
 import { amountsIn, tellAmounts } from './amounts.ts'
+import type { Options } from './commands.ts'
 import { openerOf, prove, type ReadOptions, withReadingClient } from './proving.ts'
 
-const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...Object.keys(OWNED_QUERIES)]
+const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...LISTS, ...Object.keys(OWNED_QUERIES)]
 
 /** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND when the key has no value, PROOF_INVALID */
-export async function query(kind: string, key: string, options: ReadOptions): Promise<void> {
+export async function query(
+  kind: string,
+  key: string,
+  options: ReadOptions & Pick<Options['query'], 'after' | 'count'>,
+): Promise<void> {
   if (!KINDS.includes(kind) && options.application === undefined) {
     throw new BatonError('BAD_REQUEST', `"${kind}" cannot be queried`, { remedy: `choose from: ${KINDS.join(', ')}` })
   }
+  const { after, count: limit } = options
+  const list = LISTS.find((one) => one === kind)
+  if (list === undefined && (after ?? limit) !== undefined)
+    throw new BatonError('BAD_REQUEST', `--after and --count are for the lists: ${LISTS.join(', ')}`)
+  const path = list === undefined ? `${kind}/${key}` : listPath(list, key, { after, limit })
   await withReadingClient(options, async (client) => {
     const opener = await openerOf(client, options)
     if (kind === 'transaction') return await showTransaction(client, key, options, opener)
     const { genesis, json } = options
-    const read = await (genesis === undefined ? said(client(), kind, key) : proven(kind, key, genesis, options))
+    const read = await (genesis === undefined
+      ? said(client(), path, kind, key)
+      : proven(path, kind, key, genesis, options))
     if (kind === 'balance' && read.value === 0)
       await requireAsset(key.slice(key.indexOf('/') + 1), read.height, client, options)
     if (kind === 'record' && read.value !== null) await checkSealing(key, read.value, opener, options)
@@ -31,6 +44,10 @@ export async function query(kind: string, key: string, options: ReadOptions): Pr
         why: 'the ledger has no entry under that name',
       })
     else print(JSON.stringify(answer.value, null, 2))
+    if (list !== undefined && !json)
+      process.stderr.write(
+        `The page shows height ${answer.height}. No proof shows that the node has left nothing out.\n`,
+      )
     await tellAmounts(client, amountsIn(kind, key, answer.value), options)
   })
 }
@@ -58,8 +75,8 @@ async function requireAsset(asset: string, height: number, client: () => BatonCl
   })
 }
 
-async function said(client: BatonClient, kind: string, key: string) {
-  const answer = await client.query(`${kind}/${key}`)
+async function said(client: BatonClient, path: string, kind: string, key: string) {
+  const answer = await client.query(path)
   if (kind !== 'history') return answer
   return {
     ...answer,
@@ -68,8 +85,7 @@ async function said(client: BatonClient, kind: string, key: string) {
 }
 
 /** Has `path`, `height` and `value` where an answer of a node has them. */
-async function proven(kind: string, key: string, genesis: string, options: ReadOptions) {
-  const path = `${kind}/${key}`
+async function proven(path: string, kind: string, key: string, genesis: string, options: ReadOptions) {
   const { height, time, ...shows } = await prove(
     kind === 'history' ? { history: key } : { query: path },
     genesis,

@@ -57,11 +57,14 @@ async function replaceListed(
   const authorityUrl = options.authorityUrl ?? (process.env.BATON_AUTHORITY_URL || commandContext().authorityUrl)
   if (authorityUrl === undefined)
     throw new BatonError('BAD_REQUEST', 'give the address of the control plane with --authority-url')
-  const { nodes, neverStarted } = await registryReader(authorityUrl, genesis, options).allNodes(cluster)
+  const named = async () => {
+    const { nodes, neverStarted } = await registryReader(authorityUrl, genesis, options).allNodes(cluster)
+    return { nodes, hosts: [...nodes, ...neverStarted].filter((one) => one.node === node) }
+  }
+  const { nodes, hosts } = await named()
   const listed = nodes.find((one) => one.node === node)
-  const keys = [...nodes, ...neverStarted].filter((one) => one.node === node && !one.revoked).map(({ key }) => key)
   const site = options.site ?? listed?.site
-  if (listed === undefined && keys.length === 0)
+  if (hosts.length === 0)
     throw new BatonError('UNKNOWN_NODE', `cluster ${cluster} has no node ${node}`, { remedy: 'see baton node list' })
   if (listed?.session === 'open' && !listed.revoked && options.force !== true) throw stillRuns(node)
   await requireOtherCopies(genesis, nodes, (one) => one === listed, options)
@@ -69,11 +72,15 @@ async function replaceListed(
 
   const [sign, at] = [await ownerSigner(options), Date.now() as UnixMs]
   const about = { network: genesis.network, cluster, reason: options.reason, at }
-  for (const key of keys) {
+  const revoke = async ({ key, revoked }: (typeof hosts)[number]) => {
+    if (revoked) return
     const revocation = { ...about, id: toBase64Url(randomBytes(12)), subject: { kind: 'node', node, key } } as const
     const statement = await signAsOwner(genesis, 'revocation', revocation, sign, options.ownerChanges)
     await new IdentityClient(authorityUrl, genesis.network).notice(statement)
   }
+  for (const host of hosts) await revoke(host)
+  // The key with which the host had joined shows only now, if it has rotated that key since.
+  for (const host of (await named()).hosts) if (!hosts.some(({ key }) => key === host.key)) await revoke(host)
   const terms = {
     cluster,
     authorityUrl,

@@ -2,33 +2,68 @@
 
 import { messageOf } from '@baton/shared/base/errors'
 import type { Transport } from '../connections.ts'
+import { TurnedAway } from '../turned-away.ts'
+
+/** Browsers have six connections to an origin, and a Worker six requests that await their headers. One more is for a probe, and one for a stream. */
+const CONNECTIONS = 4
+const NODES_MAX = 1_000
+const { userAgent, locks } = globalThis.navigator ?? {}
+const isWorker = userAgent === 'Cloudflare-Workers'
+/** Plain data, because a Worker shares no promise or timer between its requests. */
+const memories = new Map<string, { isSilent: boolean }>()
 
 export const transport: Transport = {
   // A Worker has 128 MB in all.
   answerBytesMax: 16 * 1024 * 1024,
+  connectionsInAll: CONNECTIONS,
   headers: {},
   takesCertificates: false,
+  memoryOf(url) {
+    if (memories.size >= NODES_MAX) memories.clear()
+    return memories.get(url) ?? memories.set(url, { isSilent: false }).get(url)!
+  },
+  // All tabs share the connections, and also this lock.
+  ...(!isWorker && locks && { keepStream }),
   connect() {
-    const closed = new AbortController()
+    // workerd keeps what `AbortSignal.any` has joined for as long as the longer signal lives.
+    const open = new Set<AbortController>()
+    let isClosed = false
     return {
-      async request({ origin, path, signal, ...rest }) {
-        // A redirect could lead the token elsewhere. With its cache, a browser would also queue equal requests behind a silent one.
-        const init = {
-          ...rest,
-          signal: AbortSignal.any([signal, closed.signal]),
-          redirect: 'manual',
-          cache: 'no-store',
+      async request({ origin, path, signal: given, ...rest }) {
+        given.throwIfAborted()
+        if (isClosed) throw new Error('the client is closed')
+        const own = new AbortController()
+        const { signal } = own
+        const end = () => open.delete(own)
+        open.add(own)
+        given.addEventListener('abort', () => end() && own.abort(given.reason), { once: true })
+        // A redirect could lead the token elsewhere. With its cache, a browser would queue equal requests behind a silent one.
+        const init = { ...rest, signal, redirect: 'manual', ...(!isWorker && { cache: 'no-store' }) }
+        try {
+          const { status, headers, body } = await fetch(origin + path, init as RequestInit).catch(failed(signal))
+          return { statusCode: status, headers: Object.fromEntries(headers), body: chunksOf(body, signal, end) }
+        } catch (error) {
+          end()
+          throw error
         }
-        const { status, headers, body } = await fetch(origin + path, init as RequestInit).catch(failed(signal))
-        return { statusCode: status, headers: Object.fromEntries(headers), body: chunksOf(body, signal) }
       },
-      close: async () => closed.abort(),
+      async close() {
+        isClosed = true
+        for (const one of open) one.abort()
+      },
     }
   },
 }
 
+function keepStream(url: string): Promise<(() => void) | null> {
+  return new Promise((resolve) => {
+    const hold = (lock: unknown) => (lock === null ? resolve(null) : new Promise<void>((release) => resolve(release)))
+    locks.request(`baton stream ${new URL(url).origin}`, { ifAvailable: true }, hold).catch(() => resolve(null))
+  })
+}
+
 /** Safari cannot iterate over a stream. */
-async function* chunksOf(body: ReadableStream<Uint8Array> | null, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+async function* chunksOf(body: ReadableStream<Uint8Array> | null, signal: AbortSignal, end: () => void) {
   const reader = body?.getReader()
   try {
     while (reader !== undefined) {
@@ -37,12 +72,16 @@ async function* chunksOf(body: ReadableStream<Uint8Array> | null, signal: AbortS
       yield read.value
     }
   } finally {
+    end()
     reader?.cancel().catch(() => undefined)
   }
 }
 
 function failed(signal: AbortSignal) {
   return (error: unknown): never => {
-    throw signal.aborted ? signal.reason : new Error(messageOf(error))
+    if (signal.aborted) throw signal.reason
+    if (!/too many subrequests/i.test(messageOf(error))) throw new Error(messageOf(error))
+    const remedy = 'make fewer calls in one invocation, or raise `subrequests` under [limits] in wrangler.toml'
+    throw new TurnedAway('this invocation of the Worker has reached its limit of subrequests', remedy)
   }
 }

@@ -3,6 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 // The global function throws while an application runs (LE39), and an application reads the state.
 import { setImmediate } from 'node:timers'
 import type { Height, LogIndex } from '@baton/shared/base/ids'
+import { compareKeys } from '@baton/shared/core/chain/state/key-order'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { LogEntry } from '@baton/shared/formats/log/types'
 import { chainTables } from './chain-tables.ts'
@@ -79,14 +80,6 @@ function statesBetween(below: StoredView, segment: Segment, after: string, end: 
     if (last === undefined || rows.length >= limit) return rows.slice(0, limit)
     from = last
   }
-}
-
-/** In the order of the database: by the bytes of UTF-8. */
-export function compareKeys(a: string, b: string): number {
-  const [first, second] = [a.toWellFormed(), b.toWellFormed()]
-  let at = 0
-  while (at < first.length && first.charCodeAt(at) === second.charCodeAt(at)) at++
-  return (first.codePointAt(at) ?? -1) - (second.codePointAt(at) ?? -1)
 }
 
 /**

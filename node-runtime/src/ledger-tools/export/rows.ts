@@ -24,6 +24,8 @@ export interface ExportedBlock {
   readonly votes: readonly SeenVote[]
   readonly transactions: readonly {
     readonly id: Hash
+    /** Given if the block has others, which are left out. */
+    readonly index?: number
     readonly transaction: AnyTransaction | null
     /** Null: proven only by a later block. */
     readonly receipt: Receipt | null
@@ -145,7 +147,7 @@ function found({ transactions }: ExportedBlock, search: Search | null, proposals
   return transactions
     .map((one, index) => {
       const { transaction, receipt } = one
-      return { ...one, index, effects: transaction && receipt ? effectsOf(transaction, receipt, proposals) : [] }
+      return { index, ...one, effects: transaction && receipt ? effectsOf(transaction, receipt, proposals) : [] }
     })
     .filter(
       ({ transaction, effects }) =>

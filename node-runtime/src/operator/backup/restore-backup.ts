@@ -8,6 +8,7 @@ import { installedIn, pathOfModule } from '../../daemon/chain/application/module
 import { DATABASE_FILE } from '../../daemon/store/schema.ts'
 import { SEAT_FILE } from '../../daemon/store/seat-store.ts'
 import { requireRoomAside } from '../../daemon/store/set-aside.ts'
+import { giveToOwnerOfFolder } from '../../platform/files/file-owner.ts'
 import { type FolderLock, lockFolder } from '../../platform/files/folder-lock.ts'
 import { makeFolder } from '../../platform/files/make-folder.ts'
 import { storageError } from '../../platform/files/storage-error.ts'
@@ -29,7 +30,7 @@ export interface StagedBackup extends Disposable {
 
 /** Creates the data folder if it is gone. @throws BatonError DATA_FOLDER_IN_USE, BAD_REQUEST when no further database may be put aside */
 export function lockForRestore(dataFolder: string): FolderLock {
-  makeFolder(dataFolder, 0o700)
+  makeOwnFolder(dataFolder)
   requireRoomAside(dataFolder)
   return lockFolder(dataFolder)
 }
@@ -75,12 +76,19 @@ export async function stageBackup(
     // The database last, so that an interrupted restore leaves none, and can be repeated.
     for (const name of lacking.sort((a, b) => Number(a === DATABASE_FILE) - Number(b === DATABASE_FILE))) {
       const to = join(dataFolder, name)
-      makeFolder(dirname(to), 0o700)
+      makeOwnFolder(dirname(to))
       renameSync(join(folder, name), to)
+      giveToOwnerOfFolder(to)
       syncFolder(dirname(to))
     }
   }
   return { folder, height: manifest.height, time: manifest.time, moveIn, [Symbol.dispose]: () => staged.dispose() }
+}
+
+function makeOwnFolder(path: string): void {
+  if (existsSync(path)) return
+  makeFolder(path, 0o700)
+  giveToOwnerOfFolder(path)
 }
 
 async function copyDurably(from: string, to: string): Promise<void> {

@@ -91,7 +91,13 @@ export function oneSiteLines({ clusters }: Overview): readonly string[] {
   return clusters.flatMap(({ cluster, nodes }) => {
     const syncSet = nodes.filter(({ role }) => role === 'master' || role === 'standby')
     const [site, other] = sitesOf(syncSet)
-    if (syncSet.length < 2 || site === undefined || other !== undefined || sitesOf(nodes).length < 2) return []
+    if (
+      syncSet.length < 2 ||
+      syncSet.some((one) => one.site === null) ||
+      other !== undefined ||
+      sitesOf(nodes).length < 2
+    )
+      return []
     return `Master and standby of ${cluster} are both at site ${site}, so the loss of that site would need a recovery.`
   })
 }

@@ -73,6 +73,11 @@ export interface TipView extends StateView {
 
 /** What a query may read: the state and the executed transactions. */
 export interface QueryView extends TipView {
+  /**
+   * @internal API35: up to `limit` entries whose keys begin with `prefix` and follow `after`, in the order of their keys. A reader gets those that the
+   * node proves, and no proof shows that none is missing.
+   */
+  listed?(prefix: string, after: string | null, limit: number): Iterable<readonly [key: string, value: Uint8Array]>
   /** Null: it was not executed. A node that lacks its block throws `NOT_HERE`, and the client asks another one. */
   executed(id: Hash): { readonly transaction: AnyTransaction; readonly receipt: Receipt } | null
 }

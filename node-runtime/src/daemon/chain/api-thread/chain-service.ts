@@ -23,7 +23,7 @@ export function chainService(
   reader: ChainReader,
   blocks: StoredBlocks,
   members: () => MemberList,
-  index: Pick<TransactionIndex, 'find'> | null,
+  index: Pick<TransactionIndex, 'find' | 'excludes'> | null,
   archive: EarlierBlocks | null = null,
 ): ChainService {
   const proofs = new TransactionProofs(sha256, reader, blocks)
@@ -33,6 +33,7 @@ export function chainService(
     transactionsAt: (places) => readings.transactions(places),
     search: (...asked) => index?.find(...asked) ?? null,
     block: (height) => readings.block(height),
+    withoutMatch: (search, height) => (index?.excludes(search, height) ? readings.bare(height) : null),
     summary: (height) => readings.summary(height),
     header: (height) => blocks.evidence(height),
     members: (tip) => readMembers(reader, members(), tip),

@@ -2,15 +2,18 @@
 
 import type { Credential, Height, Jws } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import type { LongWork } from '@baton/shared/base/long-work'
+import { finish, type LongWork } from '@baton/shared/base/long-work'
 import type { HashFunction } from '@baton/shared/base/step'
 import { clusterVotes, type TokenHolder } from '@baton/shared/core/chain/blocks/cluster-votes'
 import { credentialsAt } from '@baton/shared/core/chain/blocks/token-history'
+import { resultHash } from '@baton/shared/core/chain/chain'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { decodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { evidenceOf } from '@baton/shared/core/chain/proofs/decided-header'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { CheckedBlock } from '@baton/shared/core/chain/state/stored-block'
+import { readRoots } from '@baton/shared/core/chain/state/stored-chain'
 import { damaged } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import { type MemberList, votersAt } from '@baton/shared/formats/members/member-list'
@@ -60,6 +63,21 @@ export class ChainReadings {
     }
     const votes = this.#votes(block.header.height, certificate, evidence?.block.credentials ?? [])
     return { block, certificate, result, executed, votes, parts, evidence }
+  }
+
+  /** As `block`, but its transactions are neither checked nor decoded. */
+  bare(height: Height): DecidedBlock | null {
+    const checked = height < firstBlock(this.#reader) ? null : this.#blocks.header(height)
+    const roots = checked && readRoots(this.#reader, height)
+    if (checked === null || roots === null) return null
+    const parts = { previous: checked.block.header.result, ...roots, height }
+    // The whole check says what is damaged.
+    if (resultHash(this.#hash, parts) !== checked.result) return null
+    const header = evidenceOf(this.#reader, checked)
+    const evidence = header && { block: header, next: this.#blocks.evidence((height + 1) as Height) }
+    return finish(
+      this.decided({ ...checked, block: { ...checked.block, transactions: [] }, receipts: [], parts }, evidence),
+    )
   }
 
   /** As `block`. */

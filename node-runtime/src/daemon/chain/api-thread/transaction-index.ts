@@ -168,6 +168,28 @@ export class TransactionIndex {
     return page(start)
   }
 
+  /** Whether the index shows that nothing in this block matches. It neither starts nor grows the index. */
+  excludes(search: Search, height: Height): boolean {
+    if (this.#open === null || !this.#open.isOfThisChain) return false
+    const { file, indexed } = this.#open
+    if (height < indexed.first || height > indexed.height) return false
+    const start = numberOf({ height, index: 0 })
+    try {
+      for (let before = numberOf({ height: (height + 1) as Height, index: 0 }); before > start;) {
+        const part = file.partBefore(before)
+        if (part === null) break
+        const matches = (range: ReturnType<typeof rangesOf>[number]) =>
+          file.find(part, { ...range, before }, 1).some((at) => at >= start)
+        if (rangesOf(search, true).some(matches)) return false
+        before = part
+      }
+      return true
+    } catch (error) {
+      this.#failed(error)
+      return false
+    }
+  }
+
   #read<T>(query: (open: Open) => T): T {
     try {
       if (this.#open !== null && (this.#open.indexed.hasReachedTip || !this.#ports.onDemand)) return query(this.#open)

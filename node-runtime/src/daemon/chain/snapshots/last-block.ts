@@ -13,9 +13,9 @@ import { finish } from '@baton/shared/base/long-work'
 import type { BlockTrace } from '@baton/shared/core/chain/execution/execute-block'
 import { beginOf } from '@baton/shared/core/chain/execution/rules-votes'
 import { FIRST_LOWER_ROW } from '@baton/shared/core/chain/state/branch'
+import { compareKeys } from '@baton/shared/core/chain/state/key-order'
 import { changingState, openedAt } from '@baton/shared/core/chain/state/state-tree'
 import type { Node } from '../../node.ts'
-import { compareKeys } from '../../store/stored-view.ts'
 
 /** Written when the chain stalls, so that it outlasts a restart. Whoever takes the state checks it against the certificate. */
 const FILE = 'last-block.undo'

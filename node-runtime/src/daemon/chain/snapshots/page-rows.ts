@@ -2,7 +2,7 @@
 import { decodeFields } from '@baton/shared/base/codec/decode-fields'
 import type { FieldReader } from '@baton/shared/base/codec/field-reader'
 import { LIMITS } from '@baton/shared/base/limits'
-import { compareKeys } from '../../store/stored-view.ts'
+import { compareKeys } from '@baton/shared/core/chain/state/key-order'
 
 /**
  * Buckets with their hashes or leaves. All rows must rise, over all pages: otherwise one that is sent twice could take the place of another.

@@ -7,6 +7,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import type { Application, QueryOutcome, QueryView } from '../application.ts'
 import { CREATOR_PREFIX, readCreator } from '../execution/earlier-records.ts'
 import { VOTES_KEY, votesIn } from '../execution/rules-votes.ts'
+import { compareKeys } from '../state/key-order.ts'
 import { minterKey } from '../state/ledger-keys.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 
@@ -26,7 +27,7 @@ export type Rerun =
   | { readonly kind: 'needs-transaction'; readonly id: Hash }
   | { readonly kind: 'needs-state'; readonly what: string }
 
-/** Adds to `keys` the entries that `rerunQuery` will need, up to `LIMITS.provenEntries`. */
+/** Adds to `keys` the entries that `rerunQuery` will need, up to `LIMITS.provenEntries`, or a page of a list. */
 export function notingView(view: QueryView, keys: Set<string>): QueryView {
   const note = (key: string) => {
     if (keys.size < LIMITS.provenEntries) keys.add(key)
@@ -36,6 +37,12 @@ export function notingView(view: QueryView, keys: Set<string>): QueryView {
     get(key) {
       if (!key.startsWith(SYSTEM_PREFIX)) note(key)
       return view.get(key)
+    },
+    *listed(...asked) {
+      for (const entry of view.listed?.(...asked) ?? []) {
+        if (keys.size < LIMITS.listedEntries) keys.add(entry[0])
+        yield entry
+      }
     },
     creator(record) {
       note(CREATOR_PREFIX + record)
@@ -82,6 +89,12 @@ function provenView({ entries, executed, owners }: ProvenFacts, stop: (lack: Rer
       return lacking('the version of the ledger rules')
     },
     get: (key) => (key.startsWith(SYSTEM_PREFIX) ? null : entry(key)),
+    listed: (prefix, after, limit) =>
+      [...entries]
+        .flatMap(([key, value]) => (value !== null && key.startsWith(prefix) ? [[key, value] as const] : []))
+        .filter(([key]) => after === null || compareKeys(key, after) > 0)
+        .sort(([a], [b]) => compareKeys(a, b))
+        .slice(0, limit),
     creator: (record) => readCreator(record, chainEntry),
     mintsFor(key) {
       // Before version 2, a key without an entry has neither replaced a minter nor been replaced (LE13).

@@ -15,6 +15,7 @@ import { storedState } from '../execution/block-state.ts'
 import { valueHashIn } from '../state/bucket.ts'
 import { checkEntry, checkedRows } from '../state/checked-state.ts'
 import { transactionNotHere } from '../state/first-block.ts'
+import { endOfPrefix } from '../state/key-order.ts'
 import { hashKey } from '../state/state-tree.ts'
 import { readOf } from '../state/stored-block.ts'
 import { storedResultParts } from '../state/stored-chain.ts'
@@ -102,6 +103,11 @@ export function queryView(
 ): QueryView {
   return {
     ...storedState(reader, chain),
+    listed(prefix, after, limit) {
+      const first = after === null ? reader.stateValue(prefix) : null
+      const rest = reader.statesBetween(after ?? prefix, endOfPrefix(prefix), limit)
+      return first === null ? rest : [[prefix, first] as const, ...rest].slice(0, limit)
+    },
     executed(id) {
       const lack = transactionNotHere(reader, id)
       if (lack !== null) throw lack

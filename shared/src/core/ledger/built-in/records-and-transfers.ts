@@ -19,6 +19,7 @@ import type { Transaction, TransactionPart } from '../../chain/types.ts'
 import { OwnedLedger } from '../owned/owned-ledger.ts'
 import { OWNED_QUERIES } from '../owned/owned-queries.ts'
 import { isReadable } from '../owned/readable.ts'
+import { LISTS, queryList } from './lists.ts'
 import { Minters, notMinter } from './minters.ts'
 import { checkPut, executePut, queryHistory, queryRecord, versionWrittenBy } from './records.ts'
 import { checkSealing } from './sealed.ts'
@@ -103,13 +104,13 @@ export class RecordsAndTransfers implements Application {
       case 'minter':
         return this.#minters.query(rest, view)
       default:
-        return this.#owned.query(kind, rest, view) ?? unknownQuery(kind)
+        return this.#owned.query(kind, rest, view) ?? queryList(kind, rest, view) ?? unknownQuery(kind)
     }
   }
 }
 
 function unknownQuery(kind: string): QueryOutcome {
-  const known = ['record', 'history', 'version', 'account', 'minter', ...Object.keys(OWNED_QUERIES)]
+  const known = ['record', 'history', 'version', 'account', 'minter', ...LISTS, ...Object.keys(OWNED_QUERIES)]
   return applicationFailure('BAD_REQUEST', `unknown query ${kind}: there are ${known.join(', ')}`)
 }
 

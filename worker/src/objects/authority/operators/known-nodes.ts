@@ -55,18 +55,22 @@ export interface Admitted {
 /** Whoever has the key of such a node can still start it, so its owner must be able to find and revoke it. */
 export function neverStarted({ cluster, trust, revocations, state, uses }: Admitted): readonly AdmittedNode[] {
   const { registry } = state
-  const started = (node: NodeId) => registry.status !== 'absent' && registry.nodes.has(node)
+  const registered = (node: NodeId) => (registry.status === 'absent' ? undefined : registry.nodes.get(node))
   const arbiters = clusterOf(trust, cluster)?.arbiter?.members ?? []
   const admitted = [
     ...arbiters.map(({ node, key }) => ({ node, key, joinToken: null, joinedAt: null })),
     ...uses.map(({ node, key, token, at }) => ({ node, key, joinToken: token, joinedAt: at })),
   ]
-  const first = new Map<NodeId, AdmittedNode>()
-  for (const { node, key, joinToken, joinedAt } of admitted) {
-    if (started(node) || first.has(node) || first.size >= LIMITS.nodesPerCluster) continue
+  const last = new Map<NodeId, AdmittedNode>()
+  for (const { node, key, joinToken, joinedAt } of admitted.sort((a, b) => (a.joinedAt ?? 0) - (b.joinedAt ?? 0))) {
+    const known = registered(node)
+    // A host may have joined under the name of a revoked one.
+    if (known !== undefined && known.revoked !== true) continue
+    if (known?.key === key) last.delete(node)
+    if (known?.key === key || (!last.has(node) && last.size >= LIMITS.nodesPerCluster)) continue
     const ofToken = joinToken === null ? null : revocations.ofToken({ cluster, id: joinToken })
     const revoked = (revocations.of({ cluster, key }) ?? ofToken) !== null
-    first.set(node, { cluster, node, key, joinToken, joinedAt, revoked })
+    last.set(node, { cluster, node, key, joinToken, joinedAt, revoked })
   }
-  return [...first.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
+  return [...last.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
 }

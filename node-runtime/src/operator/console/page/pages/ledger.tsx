@@ -18,6 +18,7 @@ import {
   Votes,
   WithAmounts,
 } from '../parts/ledger-parts.tsx'
+import { Holdings, Records } from '../parts/lists.tsx'
 import { type Checked, ProofCard } from '../parts/proof-card.tsx'
 import { overview } from '../state/live.ts'
 import { queryOf, useReading } from '../state/reading.ts'
@@ -64,11 +65,13 @@ function Findings({ text }: { text: string }) {
       {account.ok && (
         <>
           <Account publicKey={account.value} />
+          <Holdings account={account.value} />
           <Found title={ledger.sent} by={{ sender: account.value }} />
           <Found title={ledger.moved} by={{ account: account.value }} />
         </>
       )}
       <StoredRecord name={text} />
+      <Records prefix={text} />
       <Found title={ledger.touching} by={{ key: text }} onlyIfAny={isHeight || account.ok} />
     </>
   )

@@ -5,6 +5,10 @@ import static baton.client.NotProvenException.require;
 import baton.client.Query.*;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +17,8 @@ import java.util.function.Function;
 /** API21: the queries of the built-in application, on proven entries alone. They read the same entries as those of the node, which proves these. */
 final class Ledger {
   private static final int VERSIONS_MAX = 32;
+  private static final int LISTED_ENTRIES = 100;
+  private static final int LISTED_BYTES = 256 * 1024;
   private static final int PAGE_KEYS = 64;
   private static final int PAGES_MAX = 16;
   private static final int MANY = 64 * 1024;
@@ -72,6 +78,30 @@ final class Ledger {
   Version record(String key) {
     return entry("r/" + key, stored -> new Version(stored.at(0).count(), stored.at(1).text(), stored.at(2).hash(), stored.at(3).count(),
         stored.at(4).orNull(Value::hash), stored.size() > 5 ? ActionCodec.writers(stored, 5) : null, null));
+  }
+
+  Query.Listing<Version> records(String prefix, String after) {
+    return page("r/", prefix, after, this::record);
+  }
+
+  Query.Listing<Long> holdings(Account account, String after) {
+    return page("b/" + account.publicKey() + "/", "", after, asset -> balance(account, asset) > 0 ? balance(account, asset) : null);
+  }
+
+  /** API35. {@code read} returns null for an entry that is not shown. */
+  private <T> Query.Listing<T> page(String table, String prefix, String after, Function<String, T> read) {
+    Comparator<String> order = Comparator.comparing(Bytes::utf8, Arrays::compareUnsigned);
+    List<String> names = entries.keySet().stream().filter(key -> key.startsWith(table + prefix) && entries.get(key) != null)
+        .map(key -> key.substring(table.length())).filter(name -> after == null || order.compare(name, after) > 0).sorted(order).toList();
+    var listed = new LinkedHashMap<String, T>();
+    int count = 0;
+    int size = 0;
+    for (String name : names) {
+      listed.computeIfAbsent(name, read);
+      size += bytes(table + name).length;
+      if (++count == LISTED_ENTRIES || size >= LISTED_BYTES) return new Query.Listing<>(Collections.unmodifiableSequencedMap(listed), name);
+    }
+    return new Query.Listing<>(Collections.unmodifiableSequencedMap(listed), null);
   }
 
   History history(String key) {

@@ -16,7 +16,7 @@ final class Prover {
   private static final int PROOF_VERSION = 2;
   private static final int BLOCK_TRANSACTIONS = 2_000;
   private static final int PAGE_MAX = 100;
-  private static final int ENTRIES_MAX = 32;
+  private static final int ENTRIES_MAX = 100;
 
   interface Source {
     Value get(String path);

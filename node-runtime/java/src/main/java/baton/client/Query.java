@@ -4,11 +4,14 @@ import static baton.client.ActionCodec.assetName;
 import static baton.client.ActionCodec.check;
 import static baton.client.ActionCodec.id;
 import static baton.client.ActionCodec.recordKey;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.function.Function;
 
 /**
@@ -73,6 +76,26 @@ public final class Query<T> {
   /** The present version of a record. */
   public static Query<Optional<Version>> record(String key) {
     return optional("record/" + recordKey(key), ledger -> ledger.record(key));
+  }
+
+  /**
+   * One page of the records whose keys begin so, in the order of their keys. Each is proven, but a node could leave one out.
+   *
+   * @param after {@link Listing#next()} of the page before; null for the first page
+   */
+  public static Query<Listing<Version>> records(String prefix, String after) {
+    Bytes.utf8(prefix);
+    check(after == null || recordKey(after).startsWith(prefix), "after: must be a key that begins with the prefix");
+    return of(list("records", after) + prefix, ledger -> ledger.records(prefix, after));
+  }
+
+  /** One page of the assets that an account holds, with their balances. It is proven and continued as {@link #records} is. */
+  public static Query<Listing<Long>> holdings(Account account, String after) {
+    return of(list("holdings", after == null ? null : assetName(after)) + account.publicKey(), ledger -> ledger.holdings(account, after));
+  }
+
+  private static String list(String kind, String after) {
+    return kind + (after == null ? "" : ";after=" + URLEncoder.encode(after, UTF_8).replace("+", "%20")) + "/";
   }
 
   /** The last 32 versions of a record. None can be missing, because each names the one before. */
@@ -161,6 +184,9 @@ public final class Query<T> {
    * @param sender the key that signed the transaction; null in {@link Query#record}
    */
   public record Version(long version, String value, String transaction, long height, String previous, Writers writers, Account sender) {}
+
+  /** {@code next} is null at the end. A page may be short or empty before that. */
+  public record Listing<T>(SequencedMap<String, T> entries, String next) {}
 
   /** The newest version first. {@code next}: the transaction with the next older one, or null. */
   public record History(List<Version> versions, String next) {}

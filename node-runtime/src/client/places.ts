@@ -1,0 +1,58 @@
+/** API37: how many requests may wait for an answer at once. On Node each node has its own places. On the web, all nodes share those of the platform. */
+
+import type { SilenceWatch } from './silence-watch.ts'
+
+/** A request that wants a place, or has one. */
+export interface Taker {
+  readonly node: SilenceWatch
+  /** Ends the request, once it is sent. */
+  evict?: () => void
+}
+
+export class Places {
+  readonly #count: number
+  readonly #holders = new Set<Taker>()
+  /** By node, oldest first. */
+  readonly #waiting = new Map<SilenceWatch, Map<Taker, () => void>>()
+
+  /** @param count 0: no limit */
+  constructor(count: number) {
+    this.#count = count || Number.POSITIVE_INFINITY
+  }
+
+  /** False if none is free. */
+  take(taker: Taker): boolean {
+    if (this.#holders.size >= this.#count) return false
+    this.#holders.add(taker)
+    return true
+  }
+
+  /** Calls `granted` when the taker has a place. A request that waits at a node in a worse condition gives up its own. */
+  queue(taker: Taker, granted: () => void): void {
+    const queue = this.#waiting.get(taker.node) ?? new Map()
+    this.#waiting.set(taker.node, queue.set(taker, granted))
+    const worse = [...this.#holders].find(({ node, evict }) => evict && rankOf(node) > rankOf(taker.node))
+    worse?.evict?.()
+    delete worse?.evict
+  }
+
+  /** Also for a taker that still waits. Its place goes to the node in the best condition. */
+  leave(taker: Taker): void {
+    this.#waiting.get(taker.node)?.delete(taker)
+    if (!this.#holders.delete(taker)) return
+    const [best] = [...this.#waiting].filter(([, queue]) => queue.size > 0).sort(([a], [b]) => rankOf(a) - rankOf(b))
+    if (best === undefined) return
+    const [node, queue] = best
+    const [next, granted] = queue.entries().next().value!
+    queue.delete(next)
+    // Nodes in the same condition take turns.
+    this.#waiting.delete(node)
+    this.#waiting.set(node, queue)
+    this.#holders.add(next)
+    granted()
+  }
+}
+
+function rankOf({ condition }: SilenceWatch): number {
+  return condition === 'silent' ? 2 : Number(condition === 'cut-off')
+}
