@@ -239,15 +239,6 @@ const END: readonly Mutant[] = [
     under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
   ),
   {
-    name: 'own-acts-replaced',
-    what: 'the log of an old disk replaces later acts that the recovering master has, and no other log brings them back',
-    patches: [
-      { find: 'if (isAhead && contradiction(step, binding) === null)', replace: 'if (!isFirst && isAhead)' },
-      { find: 'else salvage(step, from, incoming.contents)', replace: 'else releaseSender(step, from)' },
-    ].map((patch) => ({ file: 'shared/src/core/node/log/receive-log-transfer.ts', ...patch })),
-    wants: under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
-  },
-  {
     ...mutant(
       'stale-log-cut-unread',
       'a log that does not count is cut with the last copy of a released vote',

@@ -344,7 +344,8 @@ test('[RC3] two nodes transfer their logs at the same time without restarting ea
   expect(show('c1-n1' as NodeId, 'last')).toBe(true)
 })
 
-test('[RC3] of two logs that each have an act which the other lacks, the second is not taken and stays missing', () => {
+/** A recovering master, and its state after it gets a log with prevotes in these rounds. */
+function showingLogs() {
   const { world, height } = unseenPrecommit()
   const host = recovers(world, 'c1-n3')
   world.run(500)
@@ -364,6 +365,21 @@ test('[RC3] of two logs that each have an act which the other lacks, the second 
     )
     return nodeStep(linked.state, { kind: 'peer', from, message }, contextOf(world, host)).state
   }
+  return { host, show }
+}
+
+test('[RC3] the first log that counts does not replace later acts that the recovering master has', () => {
+  const { host, show } = showingLogs()
+  // This node is not in the mark, so its acts are kept, and no log is read.
+  const ahead = show(host.state, 'c1-n9' as NodeId, 5, 6)
+  expect(missingLogs(ahead)).toEqual(['c1-n1', 'c1-n2'])
+  const state = show(ahead, 'c1-n1' as NodeId, 5)
+  expect(missingLogs(state)).toEqual(['c1-n2'])
+  expect(bindingActs(state).map(({ content }) => content.round)).toEqual([5, 6])
+})
+
+test('[RC3] of two logs that each have an act which the other lacks, the second is not taken and stays missing', () => {
+  const { host, show } = showingLogs()
   const first = show(host.state, 'c1-n1' as NodeId, 5, 6)
   const second = (...rounds: number[]) => {
     const state = show(first, 'c1-n2' as NodeId, ...rounds)
