@@ -65,6 +65,8 @@ export interface WorldOptions extends Plan {
   readonly codec?: boolean
   /** The clusters sign for foreign engines. */
   readonly signs?: boolean
+  /** The clusters keep the write-ahead logs of programs. So many bytes of records cause a compaction. */
+  readonly recordBytesKept?: number | undefined
   /** Acts are signed with real Ed25519 instead of a keyed hash. */
   readonly ed25519?: boolean
   /** A node that stops on an assertion of the core does not count as a breach. */

@@ -11,7 +11,7 @@ import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import type { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
-import { isLeading } from '@baton/shared/core/node/state'
+import { type CoreNodeConfig, isLeading } from '@baton/shared/core/node/state'
 import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { linkSilenceMs } from '@baton/shared/formats/genesis/waits'
 import { newestSet } from '@baton/shared/formats/members/member-list'
@@ -35,6 +35,7 @@ import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
 import { clusterCount } from './plan.ts'
 import { WorldPolicies } from './policies.ts'
+import type { Programs } from './programs.ts'
 import { Random } from './random.ts'
 import { Schedule } from './schedule.ts'
 import { Ed25519Signer, KeyedHashSigner, type Signer } from './signatures.ts'
@@ -66,6 +67,8 @@ export class World {
   readonly twins: TwinCopies
   /** Foreign engines beside the nodes. */
   engines: (Pick<Engines, 'signed'> & Partial<Engines>) | null = null
+  /** Programs that keep their logs in the clusters. */
+  programs: Pick<Programs, 'take'> | null = null
   readonly rejected: { readonly node: NodeId; readonly why: string; readonly code?: ErrorCode }[] = []
   readonly #schedule = new Schedule()
   readonly #links: Links
@@ -80,7 +83,7 @@ export class World {
   #submitted = 0
   /** A node that stops on an assertion of the core does not count as a breach. Set while a defect is planted on purpose. */
   readonly #failsQuietly: boolean
-  readonly #signs: boolean
+  readonly #engineConfig: Partial<CoreNodeConfig>
   /** The usual one between two nodes. */
   readonly #roundTripMs: number
 
@@ -91,7 +94,11 @@ export class World {
     this.#workload = workload
     this.#activation = options.activation
     this.#failsQuietly = options.failsQuietly ?? false
-    this.#signs = options.signs ?? false
+    const { signs, recordBytesKept } = options
+    this.#engineConfig = {
+      ...(signs === true && { signs }),
+      ...(recordBytesKept !== undefined && { signs: true, engine: true, keepsRecords: true, recordBytesKept }),
+    }
     this.#roundTripMs = 1 + (options.jitterMs ?? 0) / 2 + 2 * (options.wire?.delayMs ?? 0)
     this.genesis = genesisOf(options)
     this.clusters = genesisOf({ ...options, clusters: clusterCount(options) }).clusters
@@ -204,6 +211,7 @@ export class World {
       perform: (host: Host, send: NodeSend) => {
         outbox.perform(host, send)
         this.engines?.take?.(host, send)
+        this.programs?.take(host, send)
         if (send.kind === 'executed') this.membership.executed(host, send)
       },
       held: watch.held.bind(watch),
@@ -379,7 +387,7 @@ export class World {
     if (host.alive) return
     const open = (store: MemoryStore) => {
       const node = openHost(this, host, store)
-      return this.#signs ? { ...node, config: { ...node.config, signs: true } } : node
+      return { ...node, config: { ...node.config, ...this.#engineConfig } }
     }
     try {
       host.begin(open)
@@ -390,6 +398,7 @@ export class World {
       this.#empty(host)
       host.begin(open)
     }
+    if (this.#engineConfig.engine === true) host.feed({ kind: 'engine', ready: true })
     const { life } = host
     this.after(LINKS_AFTER_MS, () => {
       if (host.life !== life) return
