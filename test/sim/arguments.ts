@@ -47,6 +47,7 @@ const OPTIONS = {
   ailing: { type: 'boolean', default: false },
   validator: { type: 'boolean', default: false },
   restoring: { type: 'boolean', default: false },
+  records: { type: 'boolean', default: false },
   real: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
   'no-liveness': { type: 'boolean', default: false },
@@ -106,6 +107,7 @@ function overridesOf(values: ReturnType<typeof parsed>['values']): Overrides {
     ...(values.validator ? { validator: true } : {}),
     ...(values['giving-up'] ? { givingUp: true } : {}),
     ...(values.restoring ? { restoring: true } : {}),
+    ...(values.records ? { records: true } : {}),
     ...(values.real ? { real: true } : {}),
   }
 }

@@ -15,6 +15,7 @@ What is run:
   --validator                     every seed has one validator, which loses a host, twice, and must vote with no operator; then an operator errs
   --giving-up                     every seed restores all nodes from backups that are older than changes of the members
   --restoring                     odd seeds move a cluster to empty, old and rival control planes; even ones lose any disks and registries at once
+  --records                       in every seed, programs keep their write-ahead logs in the clusters (default: in a fifth); also with --restoring
   --staying                       in every seed the faults stay (default: in a quarter of them, unless an option of this list is given)
   --ailing                        in every seed, nodes that run and are linked are slow or wrong (default: in half of those whose faults stay)
   --safety MS                     duration of the safety mode in ms, instead of a drawn one

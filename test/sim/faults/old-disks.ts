@@ -115,7 +115,7 @@ export const oldMemberFaults = {
     strike: (stage, random) => {
       const { cluster } = stage.victim(random)
       const hosts = stage.world.nodesOf(cluster)
-      if (stage.world.engines !== null) return null
+      if ((stage.world.engines ?? stage.world.programs) !== null) return null
       if (hosts.some((host) => !host.alive || host.miscounts) || !stage.mayForget(cluster)) return null
       const copies = hosts.map((host) => [host, host.disk.copy()] as const)
       const ageMs = random.between(10, 400)

@@ -25,7 +25,7 @@ export const fencingFaults = {
     weight: 0.2,
     strike: (stage, random) => {
       const { cluster } = stage.victim(random)
-      if (stage.world.engines === null || stage.world.masterOf(cluster) !== null) return null
+      if ((stage.world.engines ?? stage.world.programs) === null || stage.world.masterOf(cluster) !== null) return null
       fenceDeadHosts(stage.world, stage.world.authorities.get(cluster)!)
       return cluster
     },

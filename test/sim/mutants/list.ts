@@ -13,6 +13,7 @@ import { NAMED_BLOCK_MUTANTS } from './named-block-mutants.ts'
 import { OLD_DISK_MUTANTS } from './old-disk-mutants.ts'
 import { PLACEMENT_MUTANTS } from './placement-mutants.ts'
 import { POLICY_MUTANTS } from './policy-mutants.ts'
+import { RECORD_MUTANTS } from './record-mutants.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REGISTRY_MUTANTS } from './registry-mutants.ts'
 import { RESTORE_MUTANTS } from './restore-mutants.ts'
@@ -34,6 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...IDENTITY_MUTANTS,
   ...OLD_DISK_MUTANTS,
   ...SIGNER_MUTANTS,
+  ...RECORD_MUTANTS,
   ...SHORT_WAIT_MUTANTS,
   ...FIRST_START_MUTANTS,
   ...POLICY_MUTANTS,

@@ -25,6 +25,8 @@ export interface Mutant {
   readonly givingUp?: boolean
   /** A defect that shows only in a validator without an operator. */
   readonly validator?: boolean
+  /** A defect that shows only where programs keep their logs in the clusters. Every other one is tried without them. */
+  readonly records?: boolean
   /** A defect that shows only in the seeds of `restoring`. Every seed has these fields in its spec. */
   readonly restoring?: Partial<RunSpec>
   /** Only this invariant counts as catching it. The run goes on when another one breaks. */

@@ -78,6 +78,12 @@ function loseDisks(play: Play, { disks, archive, registry }: Loss, copies: Reado
   if (holder !== undefined) holder.archive = Object.assign(master.disk.copy(), { entries: [] })
   const fates = hosts.map((host, at) => `${host.node} ${disks[at]}${host === holder ? ' with an archive' : ''}`)
   stage.told('disaster', `${fates.join(', ')}; registry ${registry}; at height ${master.disk.tip}`)
+  // The limit of stale disks: no disk with every answered record is left, and nothing shows that. Empty disks with an empty registry look like a first start.
+  const complete = play.registry.recovery?.lastClean.syncSet ?? play.registry.syncSet
+  const left = hosts.map((_, at) => disks[at])
+  const isHidden = left.includes('old') || (registry !== 'kept' && registry !== 'backup' && !left.includes('kept'))
+  if (isHidden && !hosts.some(({ node }, at) => complete.includes(node) && disks[at] === 'kept'))
+    world.watch.records.mayLose(play.cluster)
   for (const [at, host] of hosts.entries()) {
     if (disks[at] !== 'kept') play.kill([host])
     if (disks[at] === 'empty') world.wipe(host.node)

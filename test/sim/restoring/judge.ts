@@ -83,9 +83,9 @@ function makeMove(play: Play, move: Move): void {
   play.demand('RG13 a block names the generation', isNamed)
 }
 
-/** RC4: below four members, only an operator ends a recovery that has no fallback. As the command does, this waits until the master has all blocks. */
+/** RC4, WL4: below four members, or with records, only an operator ends a recovery that has no fallback. As the command does, this waits until the master has all blocks. */
 function endRecovery({ registry, deciding, world, stage, master, needsOperator }: Play): void {
-  if (registry.recovery === null || world.clusters.length >= 4) return
+  if (registry.recovery === null || (world.clusters.length >= 4 && world.programs === null)) return
   const { syncSet, needsAll } = registry.recovery.lastClean
   const isAdvised = () =>
     master.events.some(({ event }) => event.kind === 'recovery-stuck' && sameToken(event.token, registry))

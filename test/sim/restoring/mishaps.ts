@@ -2,6 +2,7 @@
 import type { UnixMs } from '@baton/shared/base/ids'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
 import type { EdgeAuthority } from '../../support/world/authority.ts'
+import { fenceDeadHosts } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { signOffer } from '../../support/world/statements.ts'
 import { FAITHFUL } from '../faults/edges.ts'
@@ -46,6 +47,9 @@ function recovering(play: Play): void {
   const { standby } = play
   play.kill()
   play.start([standby])
+  // RG2: a cluster that keeps records waits for an operator's word that the other hosts are off.
+  if (play.world.programs !== null && !play.run(3_000, () => play.master === standby))
+    fenceDeadHosts(play.world, play.deciding)
   play.demand('a restarted standby recovers', () => play.master === standby)
 }
 
@@ -142,7 +146,7 @@ export const MISHAPS = {
     play.run(3_000, () => (to.state.registry as Created).frozen !== null)
     if (random.chance(0.5)) play.awaitPromise()
     if (!world.watch.assumption.allowsLossOf(host)) return
-    play.needsOperator = world.clusters.length === 1 || !play.isWhole()
+    play.needsOperator = world.clusters.length === 1 || world.programs !== null || !play.isWhole()
     play.kill([host])
     play.run(150)
     world.wipe(host.node)

@@ -41,6 +41,12 @@ function advice({ registry, stage, world, hosts, cluster, deciding }: Play): Ope
   const master = world.masterOf(cluster)
   const rank = ({ disk }: Host) => disk.tip - (disk.resync.needed ? 0.5 : 0)
   const best = hosts.reduce((a, b) => (rank(b) > rank(a) ? b : a))
+  // RG2: a cluster that keeps records recovers only on an operator's word that no other master runs.
+  if (master === null && world.programs !== null && registry.fenced === null)
+    return {
+      act: 'fence',
+      nodes: world.nodesOf(cluster).flatMap(({ node, alive }) => (!alive && registry.nodes.has(node) ? node : [])),
+    }
   if (master === null) return { act: 'allow-data-loss', node: best.node }
   // As the command does, this waits until the master has all blocks at hand.
   const isAhead = ({ alive, disk, archive }: Host) => alive && Math.max(disk.tip, archive?.tip ?? 0) > master.disk.tip

@@ -66,7 +66,7 @@ export function becomesWhole(world: World, { clients, areChangesMade }: Load, sp
   const healedAt = world.now
   const waits = () => alone || waitsForAnOperator(world, away, healedAt)
   tidyUp(world)
-  if (spec.signsEveryMs !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world))
+  if ((spec.signsEveryMs ?? spec.records) !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world))
   const withinMs = goesOnWithinMs(damage, circumstancesOf(world, spec))
   const progresses = runs(world, withinMs, () => broke() || goesOn() || waits())
   if (!progresses && waitsForAnOperator(world, away, healedAt, true)) {
@@ -118,7 +118,9 @@ function waitsForAnOperator(world: World, away: Away, since: number, late = fals
     return registry.status === 'founded' && registry.recovery !== null
   })
   const absent = [...liars(world), ...away.clusters]
-  if (recovering.length === 0 || tolerates(votersOf(world), [...recovering, ...absent])) return false
+  // WL4: later blocks do not end the recovery of a cluster that keeps records.
+  const endsByHeight = world.programs === null && tolerates(votersOf(world), [...recovering, ...absent])
+  if (recovering.length === 0 || endsByHeight) return false
   const hasQuorum = tolerates(votersOf(world), absent)
   return recovering.every((cluster) => {
     const master = world.masterOf(cluster)
@@ -134,7 +136,7 @@ function waitsForAnOperator(world: World, away: Away, since: number, late = fals
  * RC3, judged by the true disks, so that a master that wrongly gives up cannot excuse itself: a running node of the mark has every held entry,
  * and either all nodes of the mark do, or the cluster may fall back.
  */
-function logsSuffice(world: World, { cluster, state: { config } }: Host): boolean {
+export function logsSuffice(world: World, { cluster, state: { config } }: Host): boolean {
   const {
     syncSet,
     short = [],
@@ -144,7 +146,7 @@ function logsSuffice(world: World, { cluster, state: { config } }: Host): boolea
   const isKept = (node: NodeId) => keepers.some((host) => host.node === node && host.alive)
   const { recovery, durability } = world.policies.newest(cluster).policy
   const maySignAlone = config.signs === true && durability !== 'required' && clustersOf(world).length > 1
-  const mayFallBack = recovery === 'automatic' && needsAll !== true && !maySignAlone
+  const mayFallBack = recovery === 'automatic' && needsAll !== true && !maySignAlone && config.keepsRecords !== true
   return syncSet.some(isKept) && (mayFallBack || [...syncSet, ...short].every(isKept))
 }
 

@@ -8,6 +8,7 @@ import { drawRestoringSpec } from '../restoring/spec.ts'
 import { drawStayingSpec, staysBroken } from '../staying/spec.ts'
 import { drawValidatorSpec } from '../validator/spec.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'
+import { keepsRecords, withRecords } from './records.ts'
 import { changesMembers, drawSpec, type RunSpec, withChanges } from './spec.ts'
 
 const MAJORITIES = 'majorities'
@@ -26,6 +27,8 @@ export interface Overrides extends Pick<Partial<RunSpec>, 'rules' | 'activation'
   readonly blocksKept?: number
   readonly network?: readonly [clusters: number, nodes: number] | undefined
   readonly engines?: boolean
+  /** Whether programs keep their logs in the clusters; default: as drawn, but not with `focus`. */
+  readonly records?: boolean
   /** Whether the members change; default: as drawn, but not with `focus`. */
   readonly changes?: boolean
   /** Instead of drawn changes. Use it with `focus`, so that no cluster lies. */
@@ -41,7 +44,7 @@ export interface Overrides extends Pick<Partial<RunSpec>, 'rules' | 'activation'
   readonly givingUp?: boolean
   /** The seed has one validator that loses a host. Only `without` and `safetyMs` apply as well. */
   readonly validator?: boolean
-  /** The seed restores a registry, and no other override applies. */
+  /** The seed restores a registry, and only `records` applies as well. */
   readonly restoring?: boolean
 }
 
@@ -51,6 +54,7 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     focus,
     network,
     engines,
+    records,
     changes,
     plan,
     staying,
@@ -61,7 +65,9 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     ...rest
   } = overrides
   if (givingUp === true) return drawGivingUpSpec(seed)
-  if (restoring === true) return drawRestoringSpec(seed)
+  const hasRecords = records ?? (focus === undefined && keepsRecords(seed))
+  const withPrograms = (spec: RunSpec) => (hasRecords ? withRecords(spec) : spec)
+  if (restoring === true) return withPrograms(drawRestoringSpec(seed))
   if (validator === true) {
     const spec = drawValidatorSpec(seed)
     return { ...spec, faults: ratesWithout(spec.faults, without), safetyMs: overrides.safetyMs ?? spec.safetyMs }
@@ -93,7 +99,7 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     faults,
   }
   const isChanging = changes ?? (focus === undefined && changesMembers(seed))
-  return isChanging && !without.includes(CHANGES) ? withChanges(spec, plan) : spec
+  return withPrograms(isChanging && !without.includes(CHANGES) ? withChanges(spec, plan) : spec)
 }
 
 function ratesWithout(rates: RunSpec['faults'], without: readonly string[]): RunSpec['faults'] {
@@ -103,7 +109,19 @@ function ratesWithout(rates: RunSpec['faults'], without: readonly string[]): Run
 /** The command that reproduces the same run. */
 export function replayCommand(
   seed: number,
-  { without = [], safetyMs, network, liveness, changes, staying, ailing, givingUp, validator, restoring }: Overrides,
+  {
+    without = [],
+    safetyMs,
+    network,
+    liveness,
+    changes,
+    staying,
+    ailing,
+    givingUp,
+    validator,
+    restoring,
+    records,
+  }: Overrides,
 ): string {
   const parts = [`npm run sim -- --seed ${seed}`]
   if (network !== undefined) parts.push(`--network ${network.join('x')}`)
@@ -112,6 +130,7 @@ export function replayCommand(
   if (givingUp === true) parts.push('--giving-up')
   if (validator === true) parts.push('--validator')
   if (restoring === true) parts.push('--restoring')
+  if (records === true) parts.push('--records')
   if (changes === true) parts.push('--changes')
   if (safetyMs !== undefined) parts.push(`--safety ${safetyMs}`)
   if (liveness === false) parts.push('--no-liveness')

@@ -8,6 +8,7 @@ import { describeWorld } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
 import { Engines } from '../../support/world/engines.ts'
 import type { Breach } from '../../support/world/invariants/scene.ts'
+import { Programs } from '../../support/world/programs.ts'
 import { Random } from '../../support/world/random.ts'
 import { playRetention } from '../../support/world/retention.ts'
 import { World } from '../../support/world/world.ts'
@@ -23,6 +24,7 @@ import { loseHostAndJudge, playChain } from '../validator/judge.ts'
 import { playHolders } from '../validator/liar.ts'
 import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
+import { judgeRecords } from './records.ts'
 import { playRival } from './rivalry.ts'
 import { withBounds } from './settings.ts'
 import { faultStream, type RunSpec } from './spec.ts'
@@ -107,6 +109,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     activation: spec.activation,
     changes: spec.changes ?? [],
     signs: spec.signsEveryMs !== undefined,
+    recordBytesKept: spec.records?.bytesKept,
     audit: spec.missedInARow === undefined ? {} : { missedInARow: spec.missedInARow },
   })
   const start = world.now
@@ -118,6 +121,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   const clients = new Clients(world, new Random(seed * 16 + 4), spec.loadEveryMs)
   const { signsEveryMs } = spec
   const engines = signsEveryMs === undefined ? null : new Engines(world, new Random(seed * 16 + 7), signsEveryMs)
+  const programs = spec.records && new Programs(world, new Random(seed * 16 + 12), spec.records)
   // A fallback excuses nothing that a validator does.
   const hasVerdict = () => (spec.validator === true ? world.watch.found.length > 0 : world.watch.hasVerdict)
   const broke = () => hasVerdict() && spec.goesOn !== true
@@ -144,6 +148,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     if (spec.hasRival === true) playRival(world, new Random(seed * 16 + 11), spec.safetyMs)
     if (spec.validator === true && seed % 2 === 0) engines!.adoptLate(stage.hosts[0]!.cluster, ADOPTED_AFTER_MS)
     engines?.start()
+    programs?.start()
     // SG9: a cluster that has never signed needs an operator after a lost log.
     if (spec.validator === true) world.run(FOUNDED_WITHIN_MS, () => engines!.signedHeights.size > 0)
     if (spec.validator === true) playChain(stage, engines!, seed)
@@ -159,8 +164,12 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   const isJudged = verdict !== null || spec.givesUp !== undefined || spec.validator === true
   const isRepaired = founded && spec.liveness && !isJudged && !broke()
   const liveness = !isRepaired ? null : becomesWhole(world, { clients, areChangesMade }, spec)
+  const failed = liveness?.stuck ?? verdict?.stuck ?? differs ?? misses ?? unmet
+  const mayRead =
+    programs !== undefined && failed === null && !broke() && (liveness !== null || spec.plot !== undefined)
+  const unread = mayRead ? judgeRecords(world, programs, spec, liveness?.timing.wholeMs != null) : null
   const { excused, fallbacks } = world.watch
-  const stuck = founded ? (liveness?.stuck ?? verdict?.stuck ?? differs ?? misses ?? unmet) : neverFounded(world)
+  const stuck = founded ? (failed ?? unread) : neverFounded(world)
   world.watch.recount()
   const ofHolders = spec.validator === true ? playHolders(seed) : []
   const violations = [...world.watch.breaches, ...(stuck?.sentences ?? []), ...ofHolders]
@@ -184,6 +193,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     strikes: Object.fromEntries(stage.strikes),
     reached: {
       ...Object.fromEntries(trace.reached),
+      ...world.watch.records.reached,
       ...(consent.forgotten.blocks > 0 && { 'limit: every party has forgotten a block': 1 }),
       ...(consent.forgotten.acts > 0 && { 'limit: every party has forgotten a vote': 1 }),
       ...(consent.consented.blocks > 0 && { 'blocks given up with consent': 1 }),

@@ -4,6 +4,7 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import type { Activation } from '../../support/world/network.ts'
 import type { PlannedChange } from '../../support/world/plan.ts'
+import type { Writing } from '../../support/world/programs.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
 import type { GivingUp } from '../giving-up/spec.ts'
@@ -76,6 +77,8 @@ export interface RunSpec {
   readonly lyingNewcomer?: Treachery
   /** Each node has a foreign engine, which asks for a signature this often; default: none. */
   readonly signsEveryMs?: number
+  /** Programs keep their logs in the clusters, and so many bytes of records cause a compaction; default: there are none. */
+  readonly records?: Writing & { readonly bytesKept: number }
   /** The timings of the preset `fast`; default: those of `lan`. */
   readonly fast?: boolean
   /** The nodes drop old blocks, and keep at least this many; default: they keep all. */
