@@ -4,6 +4,8 @@ import { type Mutant, mutant, type Wanted } from './mutant.ts'
 const WRITING = 'node/log/records/writing.ts'
 const COPYING = 'node/log/records/copying.ts'
 const FAILOVERS: Wanted = { focus: ['kill', 'pause', 'isolate'], network: [1, 3], safetyMs: 8_000, loadEveryMs: 200 }
+/** The third node recovers, and may have missed records. */
+const RECOVERIES: Wanted = { ...FAILOVERS, focus: ['loseSyncSet', 'confirmFenced', 'cut'], safetyMs: 30_000 }
 const COMPLETE = 'WL1 a read returns every answered record'
 
 const DEFECTS: readonly Mutant[] = [
@@ -76,8 +78,8 @@ const DEFECTS: readonly Mutant[] = [
       WRITING,
       "state.recovery === null ? null : 'lost'",
       'null',
+      RECOVERIES,
     ),
-    restoring: {},
     by: COMPLETE,
   },
   {
@@ -87,8 +89,8 @@ const DEFECTS: readonly Mutant[] = [
       COPYING,
       '(compareTokens(head.written, own) || head.written.index - own.index) <= 0',
       'true',
+      RECOVERIES,
     ),
-    restoring: {},
     by: COMPLETE,
   },
   {
