@@ -89,7 +89,7 @@ function endRecovery({ registry, deciding, world, stage, master, needsOperator }
   const { syncSet, needsAll } = registry.recovery.lastClean
   const isAdvised = () =>
     master.events.some(({ event }) => event.kind === 'recovery-stuck' && sameToken(event.token, registry))
-  if (syncSet.length > 0 && !(needsAll && isAdvised())) return
+  if (syncSet.length > 0 && !((needsAll || world.programs !== null) && isAdvised())) return
   if (deciding.givenUpBelow === null && !needsOperator) return
   const { recovery, guard, chain } = master.state
   const isAhead = ({ alive, state }: Host) => alive && state.chain.tip.height > chain.tip.height
