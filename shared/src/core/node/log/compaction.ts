@@ -1,6 +1,6 @@
 /** GU6: removes the entries of old heights from the log. */
 
-import type { Height, LogIndex } from '../../../base/ids.ts'
+import { compareTokens, type Height, type LogIndex } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
@@ -50,5 +50,9 @@ function compactUpTo(step: CurrentStep, upTo: LogIndex): void {
 function firstNeeded(state: NodeState): number {
   const { bodies, acts } = state.log
   const logged = [...bodies.values()].map((body) => body.logged ?? Number.POSITIVE_INFINITY)
+  // WL4: a recovery needs its marks, and is over when a program has read under their token.
+  const { head } = state.log.records
+  const marks = state.log.transferMarks.filter(({ token }) => head === null || compareTokens(head.written, token) < 0)
+  if (state.config.keepsRecords === true) logged.push(...marks.map(({ index }) => index))
   return Math.min(...logged, ...acts.map(({ index }) => index), firstSignature(state), state.log.records.keeps)
 }

@@ -39,6 +39,7 @@ export function beginLeading(step: CurrentStep, { mastership, syncSet, version }
     )
     return
   }
+  endTransfer(step)
   runRestart(step, { kind: 'return', required })
   // It waits for the other masters, and they may wait for it. Links that are open already have not carried this grant (NW2).
   informAll(step)
