@@ -1,4 +1,5 @@
 /** The JavaScript files behind the `exports` of the package. Users may bundle them again. */
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { COMMON, EXTERNAL, onlyUndiciPools, REQUIRE, withoutZodLocales } from './program-bundles.ts'
@@ -8,6 +9,9 @@ export const CLIENT_ENTRY = 'node-runtime/src/client/index.ts'
 const APPLICATION_ENTRY = 'node-runtime/src/operator/application/index.ts'
 const TESTING_ENTRY = 'node-runtime/src/trial/testing/index.ts'
 export const LIBRARY_ENTRIES = [CLIENT_ENTRY, APPLICATION_ENTRY, TESTING_ENTRY]
+
+/** With jsdom, these globals are those of its window, and the bytes that Node makes are no instances of them. */
+const OWN_BYTES = 'const Uint8Array = Object.getPrototypeOf(Buffer), ArrayBuffer = Buffer.alloc(0).buffer.constructor;'
 
 /** API33: what needs Node → the file in `client/web` that takes its place. Any other use of Node fails the build. */
 const WITHOUT_NODE: Readonly<Record<string, string>> = {
@@ -60,11 +64,19 @@ async function write(
     .metafile!.inputs
 }
 
+/** Jest runs CommonJS in a sandbox that cannot load an ES module. The loader of Node, outside that sandbox, can. */
+function writeForJest(folder: string, name: string): void {
+  const loader = "require('node:vm').runInThisContext('process').getBuiltinModule('node:module').createRequire(__filename)"
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, `${name}.cjs`), `module.exports = ${loader}('./${name}.js')\n`)
+}
+
 /** @returns the sources of each file */
 export function writeClientBundles(folder: string) {
+  writeForJest(folder, 'client')
   return Promise.all([
     // A CommonJS bundle has no `import.meta`, and undici requires only Node's own modules.
-    write(CLIENT_ENTRY, join(folder, 'client.js'), { banner: { js: 'const require = process.getBuiltinModule;' } }),
+    write(CLIENT_ENTRY, join(folder, 'client.js'), { banner: { js: `const require = process.getBuiltinModule;${OWN_BYTES}` } }),
     write(CLIENT_ENTRY, join(folder, 'client-web.js'), {
       platform: 'browser',
       target: 'es2023',
@@ -74,7 +86,8 @@ export function writeClientBundles(folder: string) {
 }
 
 export async function writeLibraryBundles(folder: string) {
-  const banner = { js: REQUIRE }
+  const banner = { js: `${REQUIRE}\n${OWN_BYTES}` }
+  for (const name of ['application', 'testing']) writeForJest(folder, name)
   const others = Promise.all([
     // A module that imports a helper must not get the test chain into its bundle.
     write(APPLICATION_ENTRY, join(folder, 'application.js'), {
