@@ -86,11 +86,12 @@ async function outputOf(run: Checked): Promise<string> {
 }
 
 function readOutput(said: string, simulation: Simulation): Omit<Simulated, 'traces'> {
-  const sound = said.includes('[ok]')
+  // With a witness that this run has not reached, the line begins with `[warning]`.
+  const sound = /^\[(ok|warning)\] No violation found/m.test(said)
   if (!sound && !said.includes('[violation]')) throw new Error(`quint said:\n${said.slice(-4_000)}`)
   const witnessed: Record<string, number> = {}
   let explored: number | null = null
-  for (const [, name, count, of] of said.matchAll(/^(\w+) was witnessed in (\d+) trace\(s\) out of (\d+)/gm)) {
+  for (const [, name, count, of] of said.matchAll(/^(\w+) was observed in (\d+) trace\(s\) out of (\d+)/gm)) {
     witnessed[name!] = Number(count)
     explored = Number(of)
   }
