@@ -14,7 +14,7 @@ import { INVARIANTS, MUTANTS, RUNS, WITNESSES } from './spec/runs.ts'
 
 const FOLDER = join(import.meta.dirname, 'traces')
 const traces = readdirSync(FOLDER).map((file) => [file, kept(readFileSync(join(FOLDER, file), 'utf8'))] as const)
-const spec = ['state', 'registry', 'guard', 'restart', 'recovery', 'starts', 'baton']
+const spec = ['state', 'registry', 'guard', 'restart', 'recovery', 'passing', 'starts', 'baton']
   .map((name) => readFileSync(join(import.meta.dirname, 'spec', `${name}.qnt`), 'utf8'))
   .join('\n')
 

@@ -1,7 +1,7 @@
 /** The initial states of the spec (`spec/starts.qnt`), reached on the real machines. */
 import type { NodeId } from '@baton/shared/base/ids'
 import { claim, cross, foundCluster, grantOf, hear, reportEnd } from '../cluster/actions.ts'
-import { deliverAll, runGuard } from '../cluster/guards.ts'
+import { breakLink, deliverAll, runGuard } from '../cluster/guards.ts'
 import { arrive } from '../cluster/registry.ts'
 import { crash, putBack, restart, snapshot } from '../cluster/restarts.ts'
 import { type Cluster, NODES } from '../cluster/types.ts'
@@ -49,6 +49,10 @@ export const STARTS = fromFounded({
     steps(restore(C, 1), hearGrant(C), takeOver(C), hearGrant(A), handOver(A), link(A, C), sync(A, C), hearGrant(B)),
   ),
   ackOnItsWay: steps(withStandby, copy(B, 1), vote(A), (cluster) => deliverAll(cluster, A, B), claimNext(B)),
+  withTwoStandbys: steps(withStandby, addStandby(C, A)),
+  passedUnacknowledged: steps(steps(withStandby, copy(A, 1), copy(B, 2), vote(A)), (cluster) =>
+    breakLink(deliverAll(cluster, A, B), B, A),
+  ),
 })
 
 export const SEARCH_STARTS = fromFounded({

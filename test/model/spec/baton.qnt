@@ -6,6 +6,7 @@ module baton {
   import guard.* from "./guard"
   import restart.* from "./restart"
   import recovery.* from "./recovery"
+  import passing.* from "./passing"
   import starts.* from "./starts"
 
   var s: State
@@ -38,6 +39,12 @@ module baton {
     begin(recoveryPutBack(""), "recoveryPutBack"),
     begin(ackOnItsWay(""), "ackOnItsWay")
   }
+  action offered = any {
+    begin(withStandby(""), "withStandby"),
+    begin(withStandby(""), "withStandby"),
+    begin(withTwoStandbys(""), "withTwoStandbys")
+  }
+  action passed = begin(passedUnacknowledged(""), "passedUnacknowledged")
   action prepared = any { copied, copied, copied, ahead }
 
   // ---- What can happen ----
@@ -140,14 +147,23 @@ module baton {
     does(acknowledge(s, a), named("acknowledge", a.from, a.to, a.length))
   }
 
+  pure def mayVote(h: Host): bool =
+    leads(h) and not(h.marked) and h.log.length() < LOG and tip(h.log) < HEIGHTS and voteAt(h.log, tip(h.log) + 1) == 0
   action voting = {
-    nondet n = NODES.filter(n => and {
-      leads(s.hosts.get(n)), not(s.hosts.get(n).marked), s.hosts.get(n).log.length() < LOG,
-      tip(s.hosts.get(n).log) < HEIGHTS, voteAt(s.hosts.get(n).log, tip(s.hosts.get(n).log) + 1) == 0
-    }).oneOf()
+    nondet n = NODES.filter(n => mayVote(s.hosts.get(n))).oneOf()
     nondet value = VALUES.oneOf()
     val h = s.hosts.get(n)
     does(write(s, n, entry(h, "vote", tip(h.log) + 1, value)), named("vote", n, "", value))
+  }
+  action offering = {
+    nondet m = NODES.filter(m => mayVote(s.hosts.get(m))).oneOf()
+    nondet n = onlyStandby(s, m).oneOf()
+    nondet value = VALUES.oneOf()
+    does(offer(s, m, n, value), named("offer", m, n, value))
+  }
+  action passingOn = {
+    nondet o = s.offers.filter(o => mayPassOn(s, o)).oneOf()
+    does(passOn(s, o), named("passOn", o.to, o.from, o.log.length()))
   }
   action committing = {
     nondet n = NODES.filter(n => leads(s.hosts.get(n)) and s.hosts.get(n).synced < s.hosts.get(n).log.length()).oneOf()
@@ -280,6 +296,19 @@ module baton {
     arrive, hear, askingArbiter, adding, comingBack, comingBack, comingBack
   }
 
+  // ---- With votes that a standby passes on ----
+
+  /// Everything may happen. The chain moves often, because a cluster votes once at each height.
+  action passingAmongAll = any {
+    offering, offering, all { oneIn(3), passingOn }, replicating, any { agreeing, certifying, advancing }, step, step
+  }
+
+  /// A standby takes over or is added, while offers are on their way.
+  action passingInSwitches = any {
+    offering, offering, offering, passingOn, all { s.requests == Set(), oneIn(2), succeeding }, arrive, hear, attaching, replicating,
+    acknowledging, voting, committing, speaking, adding
+  }
+
   // ---- What must hold ----
 
   /// RG2: one holder per epoch, forever. Two nodes never lead in the same epoch.
@@ -389,6 +418,12 @@ module baton {
   /// The registry records a reshape while the next process of its master runs.
   val reshapeOutlives = last.name == "arrive" and last.request.kind == "reshape" and s.hosts.get(last.node).everyNode and
     now(s).version == last.request.version + 1 and now(s).syncSet == last.request.syncSet and now(s).epoch == last.request.epoch
+  /// A standby passes on a vote that its master does not know to be held.
+  val passedBeforeAcknowledged = last.name == "passOn" and s.hosts.get(last.peer).held < last.number
+  /// A standby passes on a vote when it is no longer the only other required node.
+  val passedAfterAddition = last.name == "passOn" and others(last.peer, s.hosts.get(last.peer)).size() == 2
+  /// A standby passes on a vote of a master that the registry has replaced.
+  val passedForReplacedMaster = last.name == "passOn" and now(s).epoch > s.hosts.get(last.node).promised
   /// Two disks are old at once.
   val twoOldDisks = s.old.size() >= 2
 }

@@ -29,11 +29,15 @@ module guard {
   pure def place(s: State, n: Node, h: Host): State = {
     val held = if (leads(h)) heldBy(n, h) else h.held
     val after = { ...h, held: held, known: max(h.known, held) }
-    val safe = if (leads(h)) secured(after) else []
-    val isTruth = h.promised >= s.truthFrom and safe.length() > s.truth.length()
-    val isFormer = h.promised >= s.formerFrom and h.promised <= now(s).lastClean.epoch and safe.length() > s.former.length()
-    { ...s, hosts: s.hosts.set(n, after), truth: if (isTruth) safe else s.truth, former: if (isFormer) safe else s.former,
-      old: if (h.current) s.old.exclude(Set(n)) else s.old }
+    { ...s, hosts: s.hosts.set(n, after), old: if (h.current) s.old.exclude(Set(n)) else s.old }
+      .remember(h.promised, if (leads(h)) secured(after) else [])
+  }
+
+  /// These entries are held under this epoch.
+  pure def remember(s: State, epoch: int, safe: List[Entry]): State = {
+    val isTruth = epoch >= s.truthFrom and safe.length() > s.truth.length()
+    val isFormer = epoch >= s.formerFrom and epoch <= now(s).lastClean.epoch and safe.length() > s.former.length()
+    { ...s, truth: if (isTruth) safe else s.truth, former: if (isFormer) safe else s.former }
   }
 
   /// Every step except writing an entry starts with the node's log synced.
@@ -183,6 +187,7 @@ module guard {
   pure def unlinked(s: State, one: Node, other: Node): State = {
     val pair = Set(one, other)
     { ...s, acks: s.acks.filter(a => not(pair.contains(a.from) and pair.contains(a.to))),
+      offers: s.offers.filter(o => Set(o.from, o.to) != pair),
       hosts: s.hosts.keys().mapBy(n => {
         val h = s.hosts.get(n)
         if (not(pair.contains(n))) h

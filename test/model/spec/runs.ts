@@ -42,6 +42,9 @@ export const WITNESSES = [
   'claimOutlives',
   'reshapeOutlives',
   'twoOldDisks',
+  'passedBeforeAcknowledged',
+  'passedAfterAddition',
+  'passedForReplacedMaster',
 ] as const
 
 export interface SpecRun {
@@ -72,6 +75,17 @@ export const RUNS: readonly SpecRun[] = [
     traces: 20,
   },
   { spec: 'baton', name: 'nodes apart', init: 'prepared', step: 'apart', samples: 300, steps: 25, traces: 20 },
+  { spec: 'baton', name: 'passed votes', init: 'offered', step: 'passingAmongAll', samples: 60, steps: 60, traces: 20 },
+  {
+    spec: 'baton',
+    name: 'passed in switches',
+    init: 'offered',
+    step: 'passingInSwitches',
+    samples: 150,
+    steps: 25,
+    traces: 20,
+  },
+  { spec: 'baton', name: 'passed and put back', init: 'passed', step: 'restoring', samples: 40, steps: 50, traces: 20 },
 ]
 
 export interface Mutant<Name extends string = Invariant> {
@@ -233,6 +247,38 @@ export const MUTANTS: readonly Mutant[] = [
     start: 'ackOnItsWay',
     step: 'apart',
     steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'passedBeforeStored',
+    defect: 'GU2: a standby passes on a vote whose entry it has not stored',
+    start: 'withStandby',
+    step: 'passingInSwitches',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'passedByOneOfTwo',
+    defect: 'GU2: a master offers a vote to one of two standbys',
+    start: 'withTwoStandbys',
+    step: 'passingInSwitches',
+    steps: 30,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'offeredBeforeSynced',
+    defect: 'GU2: a master offers a vote before its own fsync',
+    start: 'withStandby',
+    step: 'passingInSwitches',
+    steps: 25,
+    breaks: ['heldIsOnEveryElectableNode'],
+  },
+  {
+    name: 'passedNotSpared',
+    defect: 'the assumption: a put-back need not spare a vote that was passed on, if its acknowledgement was lost',
+    start: 'passedUnacknowledged',
+    step: 'restoring',
+    steps: 50,
     breaks: ['noTwoVotesAtOneHeight'],
   },
 ]

@@ -6,6 +6,7 @@ module starts {
   import guard.* from "./guard"
   import restart.* from "./restart"
   import recovery.* from "./recovery"
+  import passing.* from "./passing"
 
   // ---- Several steps in a row ----
 
@@ -48,7 +49,7 @@ module starts {
     val blank = {
       mutant: mutant,
       views: [{ epoch: 1, version: 4, master: "a", life: 1, syncSet: Set("a"), recovering: false, lastClean: NO_CLEAN }],
-      hosts: NODES.mapBy(_ => NEW_HOST), requests: Set(), acks: Set(), online: NODES, crashes: 0,
+      hosts: NODES.mapBy(_ => NEW_HOST), requests: Set(), acks: Set(), offers: Set(), online: NODES, crashes: 0,
       copies: Set(), putBacks: [], old: Set(),
       peers: CLUSTERS.mapBy(_ => { knows: 0, said: 0 }), chain: [], forming: -1, released: Set(),
       truth: [], truthFrom: 1, former: [], formerFrom: 1, intact: Set()
@@ -125,4 +126,14 @@ module starts {
 
   /// The standby's disk was copied. Then it acknowledged a vote and claimed. Neither has arrived.
   pure def ackOnItsWay(mutant: str): State = withStandby(mutant).snapshot("b", 1).vote("a").replicate("b", "a").claim("b")
+
+  // ---- Votes that a standby passes on ----
+
+  pure def withTwoStandbys(mutant: str): State = withStandby(mutant).addStandby("c", "a")
+
+  /// Both disks were copied. Then the standby passed a vote on, and its acknowledgement was lost with the link.
+  pure def passedUnacknowledged(mutant: str): State = {
+    val stored = withStandby(mutant).snapshot("a", 1).snapshot("b", 2).offer("a", "b", 1).replicate("b", "a")
+    stored.offers.fold(stored, passOn).break("b", "a")
+  }
 }

@@ -23,6 +23,9 @@ module state {
   /// An acknowledgement on its way from a follower to its master.
   type Ack = { from: Node, to: Node, epoch: int, length: int }
 
+  /// A signed vote on its way from a master to its standby (GU2). `log` ends with the entry of that vote, and stands for the entry's index and hash.
+  type Offer = { from: Node, to: Node, log: List[Entry] }
+
   /// The required set as stored on a master's disk (RG4).
   type Required = { epoch: int, version: int, syncSet: Set[Node], pending: Set[Node] }
 
@@ -55,6 +58,7 @@ module state {
     hosts: Node -> Host,
     requests: Set[Request],
     acks: Set[Ack],
+    offers: Set[Offer],
     // Nodes with an open session to the registry.
     online: Set[Node],
     crashes: int,
