@@ -1,8 +1,17 @@
-/** Defects of the ways that shorten the wait of a write: GU2 and FL10. */
+/** Defects of the ways that shorten the wait of a write: GU2, FL9, FL10, EL14 and SP2. */
+import { sceneSpec } from '../restoring/spec.ts'
 import { type Mutant, mutant } from './mutant.ts'
 
 const FINAL = 'node/heights/final.ts'
 const PASS_ON = 'node/log/pass-on.ts'
+
+const DOUBT = 'node/peers/doubt.ts'
+const DARK_SITE = 'node/peers/dark-site.ts'
+
+/** Random faults seldom last just as long as these defects need, and most break no invariant. So each has a fixed script. */
+function shownIn(scene: Parameters<typeof sceneSpec>[0], ...defect: Parameters<typeof mutant>): Mutant {
+  return { ...mutant(...defect), restoring: sceneSpec(scene) }
+}
 
 export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -32,5 +41,93 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     'chain/consensus/machine.ts',
     'turn === setting.self || proposals.has(round)) return state',
     'turn === setting.self) return state\n  if (proposals.has(round)) return settle(precommit(state, null, step), step)',
+  ),
+  shownIn(
+    'uncertifiedBlock',
+    'detour-trusts-any-block',
+    'a follower that doubts its master executes a block of another master without a certificate',
+    'node/inbox/verdicts.ts',
+    '    if (!decided.ok) {\n      // MB4',
+    '    if (!decided.ok && state().peers.detour !== null) {\n      blocks.push({ block: block.value, certificate: certificate.value, facts: NO_FACTS })\n      break\n    }\n    if (!decided.ok) {\n      // MB4',
+  ),
+  shownIn(
+    'requiredDetour',
+    'detour-ignores-durability',
+    'with the durability "required", a follower that doubts its master answers for a block that only the others have',
+    FINAL,
+    "guard.policy.durability === 'preferred' ||",
+    "guard.policy.durability === 'preferred' || state.peers.detour !== null ||",
+  ),
+  shownIn(
+    'aroundSilentMaster',
+    'late-master-not-doubted',
+    'a follower waits for a silent master',
+    DOUBT,
+    'isLate(state, own.node, now) || ',
+    '',
+  ),
+  shownIn(
+    'aroundWrongMaster',
+    'wrong-master-not-doubted',
+    'a follower waits for a master that has another result',
+    DOUBT,
+    ' || differsFromMasterAt(state) !== null',
+    '',
+  ),
+  shownIn(
+    'darkSite',
+    'dark-master-gets-usual-time',
+    'the arbiter waits as long for a master at a dark site as for any other',
+    'mastership/registry/eligibility/asking.ts',
+    'isDark ? Math.min(usualMs, darkAnswerMs(roundTripMs)) : usualMs',
+    'usualMs',
+  ),
+  shownIn(
+    'pausedSite',
+    'paused-site-is-dark',
+    'a site is dark although its hosts answer a connect',
+    DARK_SITE,
+    "result === 'silent' ||",
+    "result !== 'unknown' ||",
+  ),
+  shownIn(
+    'shortSplit',
+    'dark-master-not-asked',
+    'the arbiter replaces a master that it hears, because a standby calls its site dark',
+    'mastership/registry/eligibility/hearing.ts',
+    '  const lastHeard = masterLastHeard(registry, hearing)\n  if (',
+    '  const lastHeard = masterLastHeard(registry, hearing)\n  if ([...hearing.reports.values()].some(({ dark }) => dark?.includes(registry.master))) return null\n  if (',
+  ),
+  shownIn(
+    'shortSplit',
+    'dark-standby-dropped',
+    'a master removes a standby at a dark site without the answers of a quorum',
+    'node/log/keep-standby.ts',
+    'if (isFirm || config.signs === true) return true',
+    'if (isFirm || config.signs === true || state.peers.siteSilence !== null) return true',
+  ),
+  shownIn(
+    'shortSplit',
+    'site-stays-dark',
+    'a site stays dark when it is heard again',
+    DARK_SITE,
+    '  if (isHeard) setPeers(step, { siteSilence: null })\n',
+    '',
+  ),
+  shownIn(
+    'siteDiesLater',
+    'side-without-wait',
+    'the directory chooses a side after 400 ms',
+    'mastership/placement/witness.ts',
+    'said.since) < LIMITS.splitWaitMs',
+    'said.since) < 400',
+  ),
+  shownIn(
+    'lastingSplit',
+    'dark-links-count',
+    'the links to a dark site count until they close',
+    'node/peers/fitness.ts',
+    "siteSilence?.level === 'cut' && siteSilence.nodes.includes(node)",
+    'false',
   ),
 ]

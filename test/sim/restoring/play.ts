@@ -67,6 +67,10 @@ export class Play {
     if (!this.run(withinMs, holds)) throw new Ended(what)
   }
 
+  forbid(rule: string, forMs: number, happens: () => boolean): void {
+    if (this.run(forMs, happens)) throw new Ended(rule)
+  }
+
   demandVote(what: string, withinMs = WITHIN_MS): void {
     const { world } = this
     const [since, signed] = [world.now, world.submit(this.master.node, 'demanded')]

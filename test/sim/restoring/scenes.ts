@@ -14,13 +14,17 @@ import { isFrozen } from '../../support/world/invariants/scene.ts'
 import { openCredential } from '../../support/world/statements.ts'
 import { putTransaction } from '../../support/world/transactions.ts'
 import { miscounting } from '../faults/miscounting.ts'
+import type { RunSpec } from '../run/spec.ts'
 import { HISTORIES } from './mishaps.ts'
 import { operate } from './operator.ts'
 import type { Play } from './play.ts'
+import { SHORT_WAIT_SCENES } from './short-wait-scenes.ts'
 
-interface Scene {
+export interface Scene {
   readonly title: string
   readonly network: readonly [clusters: number, nodes: number]
+  /** Replaces fields of `sceneSpec`. */
+  readonly spec?: Pick<Partial<RunSpec>, 'durability' | 'loadEveryMs'>
   readonly play: (play: Play) => void
 }
 
@@ -303,7 +307,7 @@ export const SCENES = {
       play.run(1_000)
       operate(play, advisedFence(world, to), to)
       play.demand('RG13 the registry is restored', () => play.deciding === to)
-      forbid(play, 'RC3 a fence allows no fallback', 40_000, () => play.registry.recovery === null)
+      play.forbid('RC3 a fence allows no fallback', 40_000, () => play.registry.recovery === null)
     },
   },
   liftedFence: {
@@ -319,7 +323,7 @@ export const SCENES = {
       for (const { node } of pair) world.thaw(node)
       play.run(2_000)
       play.kill(pair)
-      forbid(play, 'RG6 a fence is about one loss', 40_000, () => play.registry.recovery !== null)
+      play.forbid('RG6 a fence is about one loss', 40_000, () => play.registry.recovery !== null)
     },
   },
   quietFailover: {
@@ -388,7 +392,7 @@ export const SCENES = {
       HISTORIES.failover(play)
       play.demand('the cluster is whole', () => play.isWhole())
       miscount(play, [standby])
-      forbid(play, 'GU8 a node repairs itself once a day', 25_000, () => repaired.length > 1)
+      play.forbid('GU8 a node repairs itself once a day', 25_000, () => repaired.length > 1)
     },
   },
   wrongInOutage: {
@@ -465,7 +469,7 @@ export const SCENES = {
       play.kill([standby])
       play.demandVote('the master goes on')
       master.feed({ kind: 'damaged', why: 'the scan has found it' })
-      forbid(play, 'HI3 a lone master stays', 5_000, () => master.state.election.role.kind !== 'master')
+      play.forbid('HI3 a lone master stays', 5_000, () => master.state.election.role.kind !== 'master')
       play.demandVote('HI3 a lone master goes on', 2_000)
       damageAndUse(play, master, 'key')
       play.start()
@@ -481,7 +485,7 @@ export const SCENES = {
       load(play, 8_000)
       world.wire!.narrow.set(standby, 0.2)
       play.demand('SP4 a late standby is replaced', () => !isStandby(play, standby))
-      forbid(play, 'SP4 a late standby does not blame its master', 5_000, () => isBlamed(play))
+      play.forbid('SP4 a late standby does not blame its master', 5_000, () => isBlamed(play))
     },
   },
   lossyStandby: {
@@ -496,7 +500,7 @@ export const SCENES = {
         play.demand('SP4 a late standby is replaced', () => !isStandby(play, standby))
         play.demand('SP4 a late standby does not blame its master', () => !isBlamed(play), 0)
         standby.clusterLoss = 0
-        forbid(play, 'SP4 the wait before a return doubles', waitMs, () => isStandby(play, standby))
+        play.forbid('SP4 the wait before a return doubles', waitMs, () => isStandby(play, standby))
       }
     },
   },
@@ -509,8 +513,7 @@ export const SCENES = {
       play.deciding.operate({ act: 'evict', id: 'evicted', node })
       load(play, 1)
       standby.clusterLoss = 0.15
-      forbid(
-        play,
+      play.forbid(
         'SP4 the last standby stays, and does not blame its master',
         40_000,
         () => !isStandby(play, standby) || isBlamed(play),
@@ -527,7 +530,7 @@ export const SCENES = {
       world.wire!.mbit = 0.8
       const isPulled = () =>
         [...world.authorities.values()].some((one) => !one.view()!.syncSet.some((node) => node.endsWith('n2')))
-      forbid(play, 'SP4 standbys stay at the other site', 30_000, isPulled)
+      play.forbid('SP4 standbys stay at the other site', 30_000, isPulled)
     },
   },
   failedTrial: {
@@ -543,11 +546,12 @@ export const SCENES = {
         play.demand('a master that does not serve is replaced', () => play.master !== master)
         master.isApiHung = false
       }
-      forbid(play, 'PL4 a broken node gets one trial', 110_000, () => play.master === master)
+      play.forbid('PL4 a broken node gets one trial', 110_000, () => play.master === master)
       deciding.operate({ act: 'clear', node: master.node })
       play.demand('PL4 a cleared node is master again', () => play.master === master)
     },
   },
+  ...SHORT_WAIT_SCENES,
 } satisfies Record<string, Scene>
 
 function unrepaired(when: string, network: Scene['network'], wrong: (play: Play) => readonly Host[]): Scene {
@@ -557,7 +561,7 @@ function unrepaired(when: string, network: Scene['network'], wrong: (play: Play)
     play(play) {
       const repaired = playRepairs(play)
       miscount(play, wrong(play))
-      forbid(play, `GU8 no node copies a state ${when}`, 25_000, () => repaired.length > 0)
+      play.forbid(`GU8 no node copies a state ${when}`, 25_000, () => repaired.length > 0)
     },
   }
 }
@@ -618,14 +622,9 @@ function demandOperator(play: Play, standby: Host): void {
   empty(play, standby)
   play.point(to)
   play.start()
-  forbid(play, 'RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
+  play.forbid('RG13 acknowledged blocks are not given up without an operator', 8_000, () => play.deciding === to)
   const advice = whyStill(to.state as Parameters<typeof whyStill>[0], to.clock.now())
   play.demand('RG13 status names the disk', () => /c1-n2 may have been master.*recovery continue/.test(`${advice}`), 0)
-}
-
-function forbid(play: Play, rule: string, forMs: number, happens: () => boolean): void {
-  const hasHappened = play.run(forMs, happens)
-  play.demand(rule, () => !hasHappened, 0)
 }
 
 function empty(play: Play, host: Host): void {

@@ -4,7 +4,7 @@ import { Random } from '../../support/world/random.ts'
 import { drawRules, type RunSpec } from '../run/spec.ts'
 import { type Disaster, drawDisaster } from './disaster-spec.ts'
 import { HISTORIES, MISHAPS } from './mishaps.ts'
-import { SCENES } from './scenes.ts'
+import { SCENES, type Scene } from './scenes.ts'
 
 const STREAM = 1_016
 
@@ -24,7 +24,8 @@ export interface Plot {
 
 /** The fields that a scene sets in a drawn spec. */
 export function sceneSpec(scene: keyof typeof SCENES): Partial<RunSpec> {
-  const [clusters, nodes] = SCENES[scene].network
+  const { network, spec }: Scene = SCENES[scene]
+  const [clusters, nodes] = network
   return {
     rules: KNOWN_RULES,
     activation: undefined,
@@ -36,6 +37,7 @@ export function sceneSpec(scene: keyof typeof SCENES): Partial<RunSpec> {
     commitMs: 2,
     jitterMs: 1,
     recoverAfterMs: 30_000,
+    ...spec,
   }
 }
 
