@@ -132,6 +132,24 @@ test('[GU2] a standby that takes over answers for transactions that its master h
   expect(submissions.open).toBe(0)
 })
 
+test('[GU4, FL9] a master with another result than the network refuses at once, and its standby keeps the client waiting', async () => {
+  const differing = ({ state }: typeof master) => ({
+    state: { ...state, results: { ...state.results, differing: { at: 1 as Height, told: 0 as Height } } },
+  })
+  const [stopped, follower] = [submissionsOf(differing(master)), submissionsOf(differing(standby))]
+  const { bytes } = await put('refused')
+  await expect(stopped.submissions.submit(bytes)).rejects.toMatchObject({
+    code: 'NOT_MASTER',
+    message: expect.stringContaining('another result than the network'),
+  })
+  follower.submissions.submit(bytes).catch(() => {})
+  stopped.submissions.onPeer(standby.node, asked(follower.sent[0]))
+  await expect.poll(() => stopped.sent).toMatchObject([{ outcome: { ok: false, code: 'NOT_MASTER' } }])
+  follower.submissions.onPeer(master.node, stopped.sent[0] as SubmitResult)
+  await settled()
+  expect([stopped.mempool.size, stopped.spread, follower.submissions.open]).toEqual([0, [], 1])
+})
+
 test("[API16] a standby passes on its master's receipt when it has executed the block", async () => {
   const { submissions, sent, execute } = submissionsOf(standby)
   execute()

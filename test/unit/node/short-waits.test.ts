@@ -1,14 +1,17 @@
 /** What a write waits for, in simulated time: four members of two nodes at two sites, 15 ms apart. */
 
-import type { Height, Ms } from '@baton/shared/base/ids'
+import type { ClusterId, Height, Ms } from '@baton/shared/base/ids'
 import { mayGiveReceipts } from '@baton/shared/core/node/heights/final'
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
+import { changingWorld, makes } from '../../support/world/changing.ts'
 import { describeWorld } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
+import { contentOf } from '../../support/world/decoded.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
+import { admit } from '../../support/world/plan.ts'
 import { eventsOf } from '../../support/world/recovering.ts'
 import { clustersOf, epochOf, settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
@@ -57,17 +60,38 @@ test.each(TURNS)('[GU2, FL10] a silent standby holds up no answer of its master 
   expect(waitAt(world, 'c1-n1')).toBeLessThan(350)
 })
 
+/** The standby falls silent before the write, or when it has stored its master's precommit. Nothing can remove it, so the decision is never held. */
 test.each([
-  { clusters: 3, durability: 'preferred' },
-  { clusters: 4, durability: 'required' },
-] as const)('[GU2] with %o, a master without its standby answers nothing from a certificate', (options) => {
-  const world = twoSites(0, options)
-  for (const node of world.hosts.keys()) if (node.startsWith('c1')) world.cutEdge(node)
-  world.freeze('c1-n2')
-  world.submit('c1-n1', 'key')
-  world.run(2_000)
-  expect(world.watch.found).toEqual([])
-})
+  { clusters: 4, durability: 'preferred', hasPrecommitted: false, answers: true },
+  { clusters: 4, durability: 'required', hasPrecommitted: true, answers: true },
+  { clusters: 4, durability: 'required', hasPrecommitted: false, answers: false },
+  { clusters: 3, durability: 'preferred', hasPrecommitted: true, answers: false },
+] as const)(
+  '[GU2] a master without its standby answers from a certificate only where that is enough: $clusters members, $durability, own precommit: $hasPrecommitted',
+  ({ hasPrecommitted, answers, ...options }) => {
+    const world = twoSites(0, options)
+    const [master, standby] = [world.host('c1-n1'), world.host('c1-n2')]
+    const height = master.state.chain.tip.height + 1
+    const told = vi.spyOn(world.watch, 'acknowledged')
+    for (const { node } of [master, standby]) world.cutEdgeAndCarriers(node)
+    // The certificate then needs the precommit of c1.
+    if (hasPrecommitted) for (const { node } of world.nodesOf('c4')) world.freeze(node)
+    const { id } = world.submit('c1-n1', 'key')
+    const isStored = () =>
+      standby.disk.entries.some((entry) => {
+        const vote = contentOf(entry)
+        const isPrecommit =
+          vote.kind === 'vote' && vote.type === 'precommit' && vote.height === height && vote.block !== null
+        return isPrecommit && standby.hasDurably(entry.index, entry.hash)
+      })
+    if (hasPrecommitted) expect(world.run(2_000, isStored)).toBe(true)
+    world.clogOneWay(master.node, standby.node)
+    world.run(2_000)
+    expect(master.store.transaction(id)?.height).toBe(height)
+    const ways = told.mock.calls.flatMap(([host, at, by]) => (host === master && at >= height ? [by] : []))
+    expect([[...new Set(ways)], world.watch.found]).toEqual([answers ? ['certificate'] : [], []])
+  },
+)
 
 test.each(TURNS)('[FL9] a write goes around a silent master, which is not replaced meanwhile (turn %i)', (turn) => {
   const world = twoSites(turn)
@@ -145,6 +169,24 @@ test.each(TURNS)('[FL10] the turn of a silent member costs less than the propose
   const world = twoSites(turn)
   for (const node of ['c2-n1', 'c2-n2']) world.freeze(node)
   expect(waitAt(world, 'c1-n1')).toBeLessThan(world.host('c1-n1').state.config.timeouts.proposeMs + 6 * CROSSING_MS)
+})
+
+test('[FL10] only f voters may pass their turns, and an observer takes none of these places', () => {
+  const world = changingWorld()
+  makes(world, admit('c5'))
+  const master = world.host('c1-n1')
+  expect(world.run(10_000, () => master.state.peers.links.has(world.host('c5-n1').node))).toBe(true)
+  const skippedAfter = (skipped: readonly string[], ...passing: readonly string[]) => {
+    let { state } = master
+    state = { ...state, heights: { ...state.heights, leaderless: new Set(skipped as ClusterId[]) } }
+    for (const from of passing) {
+      const message = { t: 'turn', height: (state.chain.tip.height + 1) as Height, takes: false } as const
+      state = nodeStep(state, { kind: 'peer', from: world.host(from).node, message }, contextOf(world, master)).state
+    }
+    return [...state.heights.leaderless]
+  }
+  expect(skippedAfter([], 'c5-n1', 'c2-n1', 'c3-n1')).toEqual(['c2'])
+  expect(skippedAfter(['c5'], 'c2-n1', 'c3-n1')).toEqual(['c5', 'c2'])
 })
 
 test('[FL10] a proposer that is far away keeps its turns', () => {

@@ -103,10 +103,13 @@ test('[SP2] clusters with all their nodes on one side count for that side only',
   expect(sitesOfMasters(world).join('')).toBe('xxyyyyy')
 })
 
-test.each([300, 1_000, 2_200])(
-  '[SP1, SP2] a site that loses the other site, and %i ms later everything, is not chosen',
-  (stepMs) => {
-    const world = twoSites({ preferredSite: 'x' })
+test.each([
+  ...[300, 1_000, 2_200].map((stepMs) => [stepMs, false] as const),
+  ...[300, 1_000, 3_000, 4_500].map((stepMs) => [stepMs, true] as const),
+])(
+  '[SP1, SP2] a site that loses the other site, and %i ms later everything, is not chosen; probes dropped: %s',
+  (stepMs, dropsProbes) => {
+    const world = twoSites({ preferredSite: 'x', dropsProbes })
     split(world)
     expect(writesWithin(world, stepMs)).toBe(false)
     for (const node of at(world, 'x')) world.cutEdge(node)
