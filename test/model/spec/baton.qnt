@@ -400,6 +400,9 @@ module baton {
     returns(s.hosts.get(m)) and not(keeps(s, Set(m), s.truth)) and keeps(s, Set(n), s.truth))
   /// A returning master refuses a log of its required set, because neither log continues the other.
   val logIsNotShown = last.name == "show" and awaited(last.peer, s.hosts.get(last.peer)).contains(last.node)
+  /// A returning master has read a log outside its required set.
+  val readsOrdinaryNode = last.name == "show" and s.hosts.get(last.peer).had.get(last.node) >= 0 and
+    not(others(last.peer, s.hosts.get(last.peer)).contains(last.node))
   /// A follower that has forgotten its promise could attach to the old master.
   val promiseForgotten = pairs(s).exists(((n, _)) => unsure.contains(n) and s.old.contains(n) and s.hosts.get(n).promised < now(s).epoch)
   /// A node that is not current gets a recovering grant, although it is in the sync set.

@@ -93,14 +93,15 @@ module restart {
   pure def awaited(n: Node, h: Host): Set[Node] = others(n, h).filter(o => h.had.get(o) < 0)
 
   /// A follower shows its log to a returning master. Of the two logs, one must continue the other, and the master keeps
-  /// the longer one. Any other log counts as not shown, and a log outside the required set is not read.
+  /// the longer one. Any other log counts as not shown, and a log outside the required set is read only after those within.
   pure def show(s: State, n: Node, m: Node): State = {
     val free = break(s, n, m)
     val h = free.hosts.get(m)
     val log = s.hosts.get(n).log
     val byToken = s.mutant == "higherTokenWins" and lastEpoch(log) != lastEpoch(h.log)
-    val takes = awaited(m, h).contains(n) and (if (byToken) lastEpoch(log) > lastEpoch(h.log) else isPrefix(h.log, log))
-    if (not(others(m, h).contains(n)) or not(takes or byToken or isPrefix(log, h.log))) free
+    val mayShow = others(m, h).contains(n) or awaited(m, h) == Set()
+    val takes = h.had.get(n) < 0 and (if (byToken) lastEpoch(log) > lastEpoch(h.log) else isPrefix(h.log, log))
+    if (not(mayShow) or not(takes or byToken or isPrefix(log, h.log))) free
     else {
       val read = { ...h, log: if (takes) log else h.log, acked: h.acked.set(n, log.length()), had: h.had.set(n, log.length()) }
       { ...free, hosts: free.hosts.set(m, settled(read)).setBy(n, f => { ...f, linked: true }) }

@@ -35,6 +35,7 @@ export const WITNESSES = [
   'votesWithEveryNode',
   'readsWhatItLacks',
   'logIsNotShown',
+  'readsOrdinaryNode',
   'promiseForgotten',
   'restartRecovers',
   'endsWithAnOldLog',
