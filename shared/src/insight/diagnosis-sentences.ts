@@ -75,7 +75,7 @@ function stepsText(steps: readonly Step[], texts: DiagnosisTexts): string {
   // Neighbours that run one command on several nodes share a sentence.
   let hosts: string[] = []
   const said = steps.map((step, at) => {
-    if (step.kind === 'wait') return `${step.isHeldUp ? texts.heldUp : texts.wait(Math.ceil(step.withinMs / 1_000))} `
+    if (step.kind === 'wait') return `${step.isHeldUp ? texts.later : texts.wait(Math.ceil(step.withinMs / 1_000))} `
     if (step.kind === 'act') return `${texts.acts[step.act](step.on.join(', '), step.what ?? '')} `
     if (step.on === null)
       return `${step.undoes ? `${texts.undoes[step.undoes]} ` : ''}${texts.operate(step.cluster ?? '')}\n${step.command}\n`

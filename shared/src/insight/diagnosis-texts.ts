@@ -40,7 +40,6 @@ export type DiagnosisTexts = typeof DIAGNOSIS_TEXTS
 export const DIAGNOSIS_TEXTS = {
   problems: column('sentence') as Record<ProblemCode, (subject: string, isDown: boolean) => string>,
   acts,
-  heldUp: 'This may last until the other problems are fixed.',
   wait: (seconds: number) => `Wait: Baton repairs this by itself within ${seconds} s.`,
   runOn: (nodes: string) => `On ${nodes}, run:`,
   operate: (cluster: string) => `With a token of ${cluster}, run:`,

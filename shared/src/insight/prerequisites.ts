@@ -34,7 +34,11 @@ export function withPrerequisites(plan: Remedy, overview: Overview): Remedy {
   const rebuilds = allSteps(plan).some((step) => step.kind === 'run' && step.command === REBUILD)
   if (isForked && rebuilds) return remedy([FORK_PAGE])
   const [first = plan] = plan.steps.flatMap((step) => prerequisiteOf(step, overview) ?? [])
-  return withKeySource(first, overview)
+  // A node that is down can be started whatever the command needs, unless the plan has stopped or fenced it.
+  const isLost = first !== plan && !first.steps.some((step) => isAct(step, 'start'))
+  const isSafe = !plan.steps.some((step) => isAct(step, 'stop', 'fence'))
+  const starts = isLost && isSafe ? plan.steps.filter((step) => isAct(step, 'start')) : []
+  return withKeySource(remedy([...first.steps, ...starts], first.otherwise), overview)
 }
 
 /** The steps of a remedy that becomes the `otherwise` of another one. */

@@ -11,6 +11,7 @@ import { LoadedLog } from '../state/event-log.ts'
 import { operators } from '../state/live.ts'
 import { route, setParameters } from '../state/route.ts'
 import { place } from '../state/session.ts'
+import { pageTexts } from '../text/events.ts'
 import { span, t, time } from '../text/language.ts'
 
 const GROUPS = new Map<'switches' | 'acts' | 'refusals', typeof EVENT_KINDS>([
@@ -43,7 +44,7 @@ const GROUPS = new Map<'switches' | 'acts' | 'refusals', typeof EVENT_KINDS>([
 const NETWORK_LOG = '_network'
 
 export function Page({ seen }: { seen: Overview }) {
-  const { events: texts, needsToken } = t()
+  const [{ events: texts }, { needsToken }] = [pageTexts(), t()]
   const { parameters } = route.value
   const clusters = operators.value.map(({ cluster }) => cluster).sort()
   const chosen = parameters.get('log')
@@ -105,7 +106,7 @@ function filterOf(parameters: URLSearchParams): string {
 }
 
 function Filter({ clusters }: { clusters: readonly string[] }) {
-  const { events: texts, kinds } = t()
+  const { events: texts, kinds } = pageTexts()
   const given = Object.fromEntries(route.value.parameters)
   const field = (name: string) => ({
     value: given[name] ?? '',
@@ -150,11 +151,11 @@ function Filter({ clusters }: { clusters: readonly string[] }) {
   )
 }
 
-const nameOf = ({ cluster }: LoadedLog) => cluster ?? t().events.network
+const nameOf = ({ cluster }: LoadedLog) => cluster ?? pageTexts().events.network
 const eventsOf = ({ page }: LoadedLog) => page.value?.events ?? []
 
 function ChainsVerdict({ logs }: { logs: readonly LoadedLog[] }) {
-  const { events: texts } = t()
+  const { events: texts } = pageTexts()
   for (const log of logs) {
     const verdict = log.verdict.value
     if (verdict.state === 'broken') return <Verdict tone="bad" says={texts.broken(nameOf(log), verdict.seq)} />
@@ -163,7 +164,7 @@ function ChainsVerdict({ logs }: { logs: readonly LoadedLog[] }) {
 }
 
 function Chains({ logs }: { logs: readonly LoadedLog[] }) {
-  const { events: texts, pages, words } = t()
+  const [{ events: texts }, { pages, words }] = [pageTexts(), t()]
   const rows = logs.map((log): Row => {
     const [name, events, verdict] = [nameOf(log), eventsOf(log), log.verdict.value]
     const state =
@@ -182,7 +183,7 @@ function Chains({ logs }: { logs: readonly LoadedLog[] }) {
 }
 
 function List({ logs }: { logs: readonly LoadedLog[] }) {
-  const { events: texts, words, ledger } = t()
+  const [{ events: texts }, { words, ledger }] = [pageTexts(), t()]
   const unfinished = logs.filter(({ page }) => typeof page.value?.previous === 'number')
   // Before this time, some log is not loaded, and a list with the others would look complete.
   const from = Math.max(0, ...unfinished.map((log) => eventsOf(log).at(-1)?.at ?? 0))

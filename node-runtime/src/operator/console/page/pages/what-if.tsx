@@ -9,6 +9,7 @@ import { ClusterLink, placeText, whyStops } from '../parts/cluster-parts.tsx'
 import { Card, Mark, Table, type Tone, Verdict } from '../parts/elements.tsx'
 import { route, setParameters } from '../state/route.ts'
 import { span, t } from '../text/language.ts'
+import { pageTexts } from '../text/what-if.ts'
 
 const CHAIN_TONES = { continues: 'good', stalls: 'warn', stops: 'bad', unknown: 'plain' } as const
 const TONES: Record<ClusterOutcome['outcome'], Tone> = {
@@ -23,7 +24,7 @@ const TONES: Record<ClusterOutcome['outcome'], Tone> = {
 }
 
 export function Page({ seen }: { seen: Overview }) {
-  const { whatIf, words, roles, outcomes, pages } = t()
+  const [{ whatIf, outcomes }, { words, roles, pages }] = [pageTexts(), t()]
   const { parameters } = route.value
   const loss = {
     sites: parameters.getAll('site'),
