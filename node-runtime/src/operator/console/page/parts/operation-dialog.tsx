@@ -8,6 +8,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ConsoleOperation } from '../../protocol.ts'
 import { paused, refresh } from '../state/live.ts'
 import { ask, type Refusal } from '../state/session.ts'
+import { effectOf } from '../text/effects.ts'
 import { t, time } from '../text/language.ts'
 import { Form, Mark, Refused, Said } from './elements.tsx'
 import { SwitchOutcome } from './switch-outcome.tsx'
@@ -36,7 +37,7 @@ export function OperationDialog({
   intent: Intent
   closed: () => void
 }) {
-  const { operation: texts, operations, effects } = t()
+  const { operation: texts, operations } = t()
   const { operation, node } = intent
   const { cluster } = facts
   const dialog = useRef<HTMLDialogElement>(null)
@@ -86,7 +87,7 @@ export function OperationDialog({
       <h2 id="operation">
         {operations[operation]}: {name}
       </h2>
-      <p class="soft">{effects[operation]}</p>
+      <p class="soft">{effectOf(operation)}</p>
       <Form submit={submit}>
         <fieldset class="controls" disabled={busy || plan !== null}>
           <Fields operation={operation} facts={facts} />
