@@ -65,6 +65,7 @@ const TOOLS = {
     script: 'echo "install micromamba, as the manual of mamba says"; false',
     folder: null,
   },
+  go: { programs: ['go'], script: 'echo "install Go 1.27, as its manual says"; false', folder: null },
   rustup: { programs: ['rustup'], script: 'echo "install rustup, as the manual of Rust says"; false', folder: null },
   syft: kept('syft', 'env/bin/syft', 'micromamba create -y -p "$PWD/env" --override-channels -c conda-forge syft'),
   // A host with systemd, apt and the libraries that a release needs, and without Node. It comes from the mirror of this machine.
