@@ -30,6 +30,8 @@ export interface BenchOptions {
   readonly controlPlaneMs?: number
   /** `[history]` of every node. */
   readonly history?: NodeSettings['history']
+  /** `[engine]` of every node. */
+  readonly engine?: NodeSettings['engine']
 }
 
 export interface BenchNetwork {
@@ -49,6 +51,7 @@ export async function withNetwork<Result>(
     gatherMs,
     relayed,
     history,
+    engine,
     controlPlaneMs,
   }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
@@ -66,6 +69,7 @@ export async function withNetwork<Result>(
       injectFsyncMs,
       voteJournal: false,
       ...(history && { history }),
+      ...(engine && { engine }),
       consensus: gatherMs === undefined ? {} : { gatherMs },
     },
     onDeath: (node, why) => console.error(`${node} ended by itself: ${why}`),

@@ -14,6 +14,7 @@ import { measureCometbftFaults } from './cometbft-faults.ts'
 import { measureShares } from './cometbft-shares.ts'
 import { measureCosmosSdk } from './cosmos-sdk.ts'
 import { measureCost } from './cost.ts'
+import { engineLogRows, measureEngineLog } from './engine-log.ts'
 import { firstRunRows, measureFirstRun } from './first-run.ts'
 import { measureFootprint } from './footprint.ts'
 import { measureGrowth } from './growth.ts'
@@ -156,6 +157,7 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
         rows.amount(`Cosmos SDK, ${fault} → missed, at most`, Math.max(...missed), 'blocks'),
       ),
   ),
+  'engine-log': part(({ runs }) => measureEngineLog(runs), engineLogRows),
   losses: part(({ runs, losses }) => measureLosses(runs, losses), lossRows),
   'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
   verifier: part(
