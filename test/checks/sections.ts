@@ -155,7 +155,7 @@ function fullParts(): readonly Part[] {
     {
       name: 'properties',
       needs: ['strace'],
-      files: [...new Set([...RARE, ...without(RANDOM, [...files('tidy/**/*'), ...java])])],
+      files: [...new Set([...RARE, ...without(RANDOM, [...files('tidy/**/*'), ...java, ...long('raft-store')])])],
     },
     {
       name: 'simulator',
@@ -213,8 +213,8 @@ function fullParts(): readonly Part[] {
     {
       name: 'engines',
       runs: 'beside-any',
-      needs: [...versions, 'etcd'],
-      files: long('engines', 'exec-engine', 'scripts'),
+      needs: [...versions, 'etcd', 'go'],
+      files: long('engines', 'exec-engine', 'scripts', 'engine-log', 'raft-store'),
     },
     {
       name: 'validators',
@@ -248,7 +248,7 @@ function fullParts(): readonly Part[] {
     { name: 'developers', needs: ['chromium'], files: [...long('developer-*'), ...files('e2e/sample-project')] },
     {
       name: 'manual',
-      needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography'],
+      needs: ['curl', 'promtool', 'systemd-analyze', 'java', 'python-cryptography', 'go'],
       commands: ['node test/monitoring/promtool.ts'],
       files: long(
         'manual',
@@ -259,6 +259,7 @@ function fullParts(): readonly Part[] {
         'control-plane',
         'jurisdiction',
         'deployment-trial',
+        'own-consensus',
       ),
     },
     {

@@ -104,6 +104,9 @@ describe('the package', () => {
         'CHANGELOG.md',
         'docs/operate/console.png',
         'samples/reference.toml',
+        'samples/raft-store/wal.go',
+        'samples/raft-store/go.mod',
+        'samples/slot-signer/signer.ts',
         'shared/formats/signing-vectors.json',
       ]),
     )

@@ -27,6 +27,7 @@ const ELSEWHERE = [
   'docs/operate/rolling-restart.md',
   'docs/operate/splits.md',
   'docs/start/one-machine.md',
+  'docs/start/own-consensus.md',
   'docs/storage/copies.md',
   'docs/validator/cometbft.md',
   'docs/validator/hsm.md',
