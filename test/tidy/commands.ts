@@ -69,7 +69,9 @@ function batonProblem(program: Command, words: readonly string[]): string | null
   if (command.commands.length > 0 && word !== undefined && !/^-|^[A-Z]+$/.test(word))
     return `there is no command ${word}`
   const known = new Set(['--help', ...command.options.map(({ long }) => long)])
-  const unknown = words.find((option) => /^--\w/.test(option) && !known.has(option))
+  // The words after `--` belong to another program.
+  const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words
+  const unknown = own.find((option) => /^--\w/.test(option) && !known.has(option))
   return unknown === undefined ? null : `${command.name()} has no option ${unknown}`
 }
 

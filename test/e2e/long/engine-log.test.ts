@@ -29,10 +29,10 @@ async function start(options: Partial<E2eOptions> = {}): Promise<E2eNetwork> {
 /** One record, which has this size with its length. */
 const recordOf = (bytes: number) => framed(randomBytes(bytes - 4))
 
-test.for([
+test.each([
   ['the control plane', {}],
   ['its own arbiter', OWN_ARBITER],
-] as const)('[WL1] with %s, no acknowledged record is lost when all nodes die amid appends', async ([, options]) => {
+] as const)('[WL1] with %s, no acknowledged record is lost when all nodes die amid appends', async (_, options) => {
   const network = await start(options)
   const acknowledged: string[] = []
   for (const round of [1, 2, 3]) {
@@ -127,13 +127,13 @@ test('[WL2, WL5] a reader that stalls blocks no other, and never gets a wrong lo
   expect(await network.epochs()).toEqual({ c1: 1 })
 })
 
-test.for([
+test.each([
   ['the only member', {}],
   ['a member that is its own arbiter', OWN_ARBITER],
   ['one of four members', { clusters: [2, 1, 1, 1] }],
 ] as const)(
   '[WL4] %s is restored from backups: no read is answered until an operator follows the status',
-  async ([, options]) => {
+  async (_, options) => {
     const network = await start(options)
     const nodes = network.nodes.filter(({ files }) => files.cluster === 'c1')
     const { log } = await openLog(network)
