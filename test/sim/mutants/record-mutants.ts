@@ -28,9 +28,11 @@ const DEFECTS: readonly Mutant[] = [
       'stale-reader',
       'a master answers a read from its own disk, also when it has been replaced',
       WRITING,
-      'changeRecords(step, { writer, draft: null })',
-      `changeRecords(step, { writer, draft: null })
+      'changeRecords(step, { writer, draft: null, waitingRead: request })',
+      `changeRecords(step, { writer, draft: null, waitingRead: request })
+      const head = wholeHead(step.state)
       if (head !== null) {
+        changeRecords(step, { waitingRead: null })
         step.send.push({ ...head, kind: 'recordsHeld', token: step.state.guard.token, request, upTo: head.index })
         return
       }`,
@@ -43,8 +45,8 @@ const DEFECTS: readonly Mutant[] = [
       'first-program-not-fenced',
       'a program may append after a second one on its host has read',
       WRITING,
-      'writer === records.writer ?',
-      'records.writer !== null ?',
+      'writer === records.writer &&',
+      'records.writer !== null &&',
       FAILOVERS,
     ),
     by: 'WL2 a fenced program gets no answer',

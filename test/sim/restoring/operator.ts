@@ -39,8 +39,9 @@ function advice({ registry, stage, world, hosts, cluster, deciding }: Play): Ope
   const off = registry.promised?.filter((node) => !world.host(node).alive) ?? []
   if (off.length > 0) return { act: 'fence', nodes: off }
   const master = world.masterOf(cluster)
-  const rank = ({ disk }: Host) => disk.tip - (disk.resync.needed ? 0.5 : 0)
-  const best = hosts.reduce((a, b) => (rank(b) > rank(a) ? b : a))
+  // As the command does: a node without its log does not claim beside one that has it.
+  const whole = hosts.filter(({ disk }) => !disk.resync.needed)
+  const best = (whole.length > 0 ? whole : hosts).reduce((a, b) => (b.disk.tip > a.disk.tip ? b : a))
   // RG2: a cluster that keeps records recovers only on an operator's word that no other master runs.
   if (master === null && world.programs !== null && registry.fenced === null)
     return {
