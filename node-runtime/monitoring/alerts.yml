@@ -213,7 +213,7 @@ groups:
         for: 1h
         labels: { severity: warn }
         annotations:
-          summary: "{{ $value }} node(s) of {{ $labels.cluster }} are barred from election"
+          summary: "{{ $value }} node(s) of {{ $labels.cluster }} are quarantined from election"
           remedy: "baton explain {{ $labels.cluster }} shows the reason; baton clear NODE lifts a bar"
       - alert: BatonFlapping
         expr: increase(baton_cluster_epoch[1h]) > 4

@@ -375,7 +375,7 @@ describe('operations', () => {
     await shows(card(page, 'Switches'), /→ c1-n\d ordered Ann: disk errors/)
     const [barred] = (await registry('c1')).bars
     await act(page, `Evict ${barred}`, { Reason: 'goes to repair' }, barred)
-    await shows(page.locator('main'), `${barred} is barred until an operator clears it. goes to repair`)
+    await shows(page.locator('main'), `${barred} is quarantined until an operator clears it. goes to repair`)
     await screenshot(page, 'cluster-barred')
     await act(page, `Clear ${barred}`, { Reason: 'repaired' })
     expect((await registry('c1')).bars).toEqual([])

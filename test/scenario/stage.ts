@@ -242,7 +242,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
 }
 
 const CONDITIONS: Readonly<Record<string, (stage: Stage, words: readonly string[]) => () => boolean>> = {
-  /** `cleared c1-n1`: the bar on this node is lifted. */
+  /** `cleared c1-n1`: the quarantine of this node is lifted. */
   cleared: (stage, [node]) => {
     return () => {
       const { registry } = stage.authority.state

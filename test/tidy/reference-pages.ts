@@ -32,7 +32,7 @@ const ALERT_COLUMNS = `## All alerts
 - **/health** is the status with which a node answers while it has this problem. With 200, the problem is listed as a warning. "master" means 503 on the
   master, and 200 on other nodes. Where the column is empty, only the control plane raises the alert.
 - **Prometheus** says whether it counts towards a [page](#pages), or only warns. Where the column is empty, the alert has no gauge.
-- **failback** says whether a master with this problem still [fails back](../operate/operating.md#masters-go-home).`
+- **failback** says whether a master with this problem still [fails back](../operate/operating.md#failback).`
 
 export function alertSections(): string {
   const status = { unhealthy: '503', 'unhealthy-master': 'master', warning: '200' }

@@ -159,7 +159,7 @@ test('[MJ1, ID7] an operation goes to the master’s session first, and the answ
   expect(a.inbox.filter(({ t }) => t === 'ask')).toEqual([])
   const refused = act(OWN_ARBITER, 'clear', { node: A })
   await answering(b, ({ request }) => {
-    const outcome = { ok: false, code: 'UNKNOWN_NODE', why: 'not barred', retryAfterMs: null } as const
+    const outcome = { ok: false, code: 'UNKNOWN_NODE', why: 'not quarantined', retryAfterMs: null } as const
     b.send({ t: 'asked', request, outcome, events: [] })
   })
   expect([(await refused).status, await (await refused).json()]).toMatchObject([404, { error: 'UNKNOWN_NODE' }])

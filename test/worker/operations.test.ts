@@ -64,7 +64,7 @@ describe('acts', () => {
     })
   })
 
-  test('[EL8] a planned switchover: all nodes learn of it, the named standby claims, and no node is barred', async () => {
+  test('[EL8] a planned switchover: all nodes learn of it, the named standby claims, and no node is quarantined', async () => {
     const [a, b] = await threeNodes(fresh())
     const asked = await act(a.cluster, 'switchover', { id: 's-1', to: b.node })
     expect(await asked.json()).toMatchObject({ ok: true, state: { switchover: { to: b.node, due: true } } })
@@ -77,7 +77,7 @@ describe('acts', () => {
 
   test('[EL9] the master asks for a planned switchover in its session, and the events say why', async () => {
     const [a, b] = await threeNodes(fresh())
-    const why = `${a.cluster} goes home to site y`
+    const why = `${a.cluster} fails back to site y`
     const home = { t: 'switchover', token: a.known, id: 'h-1', to: b.node, why } as const
     expect(await b.ask(home)).toMatchObject({ ok: false, code: 'NOT_CURRENT_MASTER' })
     expect(await a.ask(home)).toMatchObject({ ok: true, state: { master: a.node, switchover: { to: b.node, why } } })

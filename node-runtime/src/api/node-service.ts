@@ -251,7 +251,7 @@ export interface NodeStatus {
   readonly voting?: Voting | undefined
   readonly stalled: boolean
   readonly resync: string | null
-  /** Why this node is barred from election (RG9); null when it is not. */
+  /** Why this node is quarantined from election (RG9); null when it is not. */
   readonly quarantine: QuarantineView | null
   /** Of the nodes of this cluster (PL2, PL4). Missing while it has no view of the registry. */
   readonly errors?: readonly NodeErrors[] | undefined

@@ -5,7 +5,7 @@ import type { Span } from '@baton/shared/core/chain/retention/inventory'
 
 export const GIVE_UP = [
   '--give-up <heights>',
-  'give up these blocks although a copy may exist, such as 120-480, or 120- for all from 120 on',
+  'roll back these blocks although a copy may exist, such as 120-480, or 120- for all from 120 on',
   parseHeights,
 ] as const
 

@@ -155,7 +155,7 @@ export class Subscription {
     if (by === null) return
     throw new BatonError(
       'PROOF_INVALID',
-      `block ${this.#next - 1} of this subscription is given up: ${describeContinuation(by)}`,
+      `block ${this.#next - 1} of this subscription is rolled back: ${describeContinuation(by)}`,
       {
         remedy: `undo what followed from the blocks above ${by.height}, and subscribe from ${by.height + 1}`,
       },

@@ -68,7 +68,7 @@ export interface RegistryMemory<Promised = Jws> {
   readonly lacksLog?: boolean | undefined
   /** The nodes that it has asked to add to its sync set. The registry may have recorded that. */
   readonly pending?: readonly NodeId[] | undefined
-  /** RG2: the process has all that an old disk forgets. */
+  /** RG2: the process has all that a stale disk forgets. */
   readonly isCurrent?: boolean | undefined
   /** Other members get the votes of this cluster, so they can tell what a lost disk has voted. */
   readonly hasWitnesses?: boolean | undefined

@@ -41,7 +41,7 @@ export interface OrderView {
   readonly why: string
 }
 
-/** Why a node is barred, for people (RG9). */
+/** Why a node is quarantined, for people (RG9). */
 export interface QuarantineView {
   readonly node: NodeId
   readonly order: string
@@ -92,7 +92,7 @@ export interface LastClean {
   readonly syncSet: readonly NodeId[]
   /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). They must be read too, but end no recovery alone. */
   readonly short?: readonly NodeId[] | undefined
-  /** EL6: how long the logs of the sync set were. A shorter one is from an old disk. */
+  /** EL6: how long the logs of the sync set were. A shorter one is from a stale disk. */
   readonly lengths?: readonly { readonly node: NodeId; readonly length: number }[] | undefined
   /** RC3: the arbiter has not heard these logs to their end, so it cannot tell whether they are from old disks. */
   readonly unheard?: readonly NodeId[] | undefined

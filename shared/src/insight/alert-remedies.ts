@@ -78,7 +78,7 @@ export function remedyOfAlert(code: string, node: string, cluster: ClusterFacts)
   }
 }
 
-/** LE55: a node that differs again copies the certified state by itself, unless it is barred. Only a person can say that its program is right then. */
+/** LE55: a node that differs again copies the certified state by itself, unless it is quarantined. Only a person can say that its program is right then. */
 function afterRebuild({ node, obstacles }: NodeFacts, facts: ClusterFacts): Remedy {
   if (!obstacles.includes('barred')) return remedy([settle([facts])], [RESULTS_PAGE])
   return remedy([RESULTS_PAGE], [operate(facts.cluster, 'clear', node)])

@@ -274,8 +274,8 @@ const TABLE = {
     ...FAULT,
     traits: ['own-problem'],
     fix: ['decide'],
-    meaning: 'The node is barred.',
-    remedy: '[Barred nodes](operate/operating.md#barred-nodes).',
+    meaning: 'The node is quarantined.',
+    remedy: '[Quarantined nodes](operate/operating.md#quarantined-nodes).',
   },
   'order-waits': {
     ...FAULT,
@@ -457,7 +457,7 @@ const TABLE = {
     blocksHome: false,
     fix: ['decide'],
     meaning:
-      'The chain has [forked](storage/copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](operate/recovery.md#give-up-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
+      'The chain has [forked](storage/copies.md#a-fork). Or the chain of this node contradicts a change of the members that the node or the control plane has a proof of. Blocks were lost, and no [continuation](operate/recovery.md#roll-back-blocks) has given them up. Newcomers cannot start, and proofs may not verify.',
     remedy:
       'Delete and rebuild nothing yet. If the message names no fork, see [when the histories differ](operate/recovery.md#when-the-histories-differ).',
   },
@@ -613,14 +613,14 @@ const TABLE = {
     traits: ['starts-at-zero', 'of-ledger'],
     fix: [],
     meaning:
-      'A master went on without some logs, or a node has found [later blocks](storage/copies.md) than any database has. With an old disk, the member may contradict a vote.',
+      'A master went on without some logs, or a node has found [later blocks](storage/copies.md) than any database has. With a stale disk, the member may contradict a vote.',
     remedy: '[Check the disks](operate/recovery.md#a-fallback).',
   },
   'differs-from-network': {
     ...FAULT,
     fix: ['rebuild', 'decide'],
     meaning:
-      'The node computed another result than the network, or has blocks that the network has [given up](operate/recovery.md#give-up-blocks).',
+      'The node computed another result than the network, or has blocks that the network has [rolled back](operate/recovery.md#roll-back-blocks).',
     remedy:
       'Correct its program if that is the cause, then [rebuild it](network/nodes.md#rebuild-a-node), unless it is repairing itself. A cluster of two nodes with `durability = "required"` does not vote meanwhile.',
   },

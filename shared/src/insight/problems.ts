@@ -131,7 +131,7 @@ const TABLE = {
       },
     sentence: (nodes) => `The side that ran the chain is not heard: ${nodes}.`,
     remedy: remedyOfLostLogs,
-    note: 'Then nothing is lost. If they are only cut off, they still decide blocks, so fix their network. Going on without them gives up the blocks that only they have.',
+    note: 'Then nothing is lost. If they are only cut off, they still decide blocks, so fix their network. Going on without them rolls back the blocks that only they have.',
   },
   'split-stops': {
     ...ofSplit('stops'),
@@ -172,7 +172,7 @@ const TABLE = {
     sentence: (names) =>
       `No node of ${names} has a complete log, as after a restore. Nothing runs until an operator acts.`,
     remedy: remedyOfLostLogs,
-    note: 'A recovery needs the role owner, and gives up all blocks that no running node has.',
+    note: 'A recovery needs the role owner, and rolls back all blocks that no running node has.',
   },
   'blocks-at-stake': {
     of: 'network',
@@ -405,7 +405,7 @@ const TABLE = {
     // A node with wrong results cannot verify itself, so its alert has the remedy.
     find: ({ node }) =>
       node.obstacles.includes('barred') && !hasAlert(node, 'differs-from-network') && { detail: node.bar?.why ?? null },
-    sentence: (name) => `${name} is barred from election.`,
+    sentence: (name) => `${name} is quarantined, and cannot be elected.`,
     remedy: endBar,
   },
   'node-unhealthy': {

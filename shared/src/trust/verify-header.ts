@@ -37,7 +37,7 @@ export async function verifyHeader(
   if (!opened.ok) return invalid(opened.why)
   const { height } = opened.value.header
   const by = givenUpBy(trust.continuations ?? [], { height, tokens: valuesOf(table) })
-  if (by !== null) return invalid(`this block ${height} is given up: ${describeContinuation(by)}`)
+  if (by !== null) return invalid(`this block ${height} is rolled back: ${describeContinuation(by)}`)
   const valid = await Promise.all(
     opened.value.checks.map(({ key, vote }) => verifyEd25519(key, voteSignBytes(members, vote), vote.signature)),
   )

@@ -97,10 +97,13 @@ export const OPERATIONS: { readonly [Name in OperatorAction['act']]: OperationRo
       node: body.node,
     }),
   ),
-  clear: operation('operator', 'Lift the bar on a node (RG9)', { node }, (body) => ({ act: 'clear', node: body.node })),
+  clear: operation('operator', 'Lift the quarantine of a node (RG9)', { node }, (body) => ({
+    act: 'clear',
+    node: body.node,
+  })),
   switchover: operation(
     'operator',
-    'Plan a clean change of master: no node is barred, nothing is lost',
+    'Plan a clean change of master: no node is quarantined, nothing is lost',
     {
       id: orderId,
       to: node.nullable().default(null),

@@ -90,7 +90,7 @@ test(
     const readOn = async () => {
       while (!(await blocks.next()).done);
     }
-    await expect(readOn()).rejects.toThrow('of this subscription is given up')
+    await expect(readOn()).rejects.toThrow('of this subscription is rolled back')
 
     const { member } = await network.newcomer({ cluster: 'c4', nodes: 1, ...POLICY })
     await decideChange(network.files, client, { kind: 'admit', member })

@@ -249,7 +249,7 @@ test('[RG13] an ordinary node is lost too: a fence restores, a recovery follows 
   await ann.restored('c1', { generation: 1, master, recovering: false })
   await acknowledgedHeight(network, [master])
 
-  // A standby that has restarted may have an old disk, which has forgotten a takeover by the lost node.
+  // A standby that has restarted may have a stale disk, which has forgotten a takeover by the lost node.
   await ann.startEmpty()
   await expect.poll(() => ann.status(master), SOON).toContain(`waits for ${lost}.`)
   network.signal(standby, 'SIGTERM')

@@ -204,7 +204,7 @@ const DEFECTS: readonly ValidatorSearch[] = [
   defect(
     inSigner(
       'conflict-untold',
-      'a holder on an old disk does not learn of a conflict',
+      'a holder on a stale disk does not learn of a conflict',
       'shares/record',
       'isContested === true',
       'false',
@@ -227,11 +227,11 @@ const ASSUMPTIONS: readonly ValidatorSearch[] = (
   [
     { ...FENCE, without: 'a right clock or an engine in step' },
     { ...FENCE, without: 'requests near the chain' },
-    { ...FENCE, without: 'booting an old disk' },
+    { ...FENCE, without: 'booting a stale disk' },
     { ...ORDERS, without: 'a vote of a running signer in one of two blocks' },
     shares({ stops: 1, without: 'the link' }),
     shares({ stops: 2, without: 'hearing the last signature' }),
-    shares({ stops: 1, putBacks: 1, without: 'a running holder beside an old disk' }),
+    shares({ stops: 1, putBacks: 1, without: 'a running holder beside a stale disk' }),
   ] as const
 ).map((bounds) => ({ name: `finds a second signature without ${bounds.without}`, bounds, finds: TWICE }))
 

@@ -16,7 +16,7 @@ export interface FenceBounds {
   readonly epochs: number
   readonly blocks: number
   /** An assumption that does not hold. */
-  readonly without?: 'a right clock or an engine in step' | 'requests near the chain' | 'booting an old disk'
+  readonly without?: 'a right clock or an engine in step' | 'requests near the chain' | 'booting a stale disk'
 }
 
 interface Ask {
@@ -106,7 +106,7 @@ export function searchFence(bounds: FenceBounds, reached: Set<string>): Found {
       if (epoch < bounds.epochs && cluster.standby === self && node.follows && node.epoch === epoch)
         yield { name: `${self} takes over`, make: () => grant(node.state) }
       // RG2: a process that starts is told the highest token before it follows.
-      const old = bounds.without === 'booting an old disk' ? follower : { ...follower, epoch, follows: false }
+      const old = bounds.without === 'booting a stale disk' ? follower : { ...follower, epoch, follows: false }
       yield { name: `${self} is put back`, make: () => withNode(cluster, self, old) }
       if (node.lead !== null) yield* stepsOfMaster(cluster, self, node, node.lead)
     }

@@ -20,7 +20,7 @@ interface Budget {
 
 export interface SharesBounds extends Budget {
   /** An assumption that does not hold. */
-  readonly without?: 'the link' | 'hearing the last signature' | 'a running holder beside an old disk'
+  readonly without?: 'the link' | 'hearing the last signature' | 'a running holder beside a stale disk'
   /** The search begins after these steps, with b as the first master. */
   readonly after?: readonly string[]
 }
@@ -132,7 +132,7 @@ export function searchShares(bounds: SharesBounds, reached: Set<string>): Found 
       yield* putBacks((paid) => paid).filter(() => !isAlone)
       return
     }
-    if (isAlone && without === 'a running holder beside an old disk') yield* putBacks((paid) => kill(paid, at))
+    if (isAlone && without === 'a running holder beside a stale disk') yield* putBacks((paid) => kill(paid, at))
     const { master, asks, parts } = process.view
     const learns = (from: World) => feed(from, at, toJson({ kind: 'master', master: from.master }))
     const { epoch } = world.master.token

@@ -81,7 +81,7 @@ export const oldStandbyFaults = {
   },
 } satisfies Record<string, Fault>
 
-/** The standby comes back on an old disk, and within `withinMs`, before it has caught up, an order says that it should take over. */
+/** The standby comes back on a stale disk, and within `withinMs`, before it has caught up, an order says that it should take over. */
 function putBackOrdered(
   stage: Stage,
   random: Random,

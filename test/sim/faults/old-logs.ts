@@ -1,4 +1,4 @@
-/** RC3: an old disk in a recovery. A master signs unseen, and its whole sync set dies. Its standby is put back to before those acts. */
+/** RC3: a stale disk in a recovery. A master signs unseen, and its whole sync set dies. Its standby is put back to before those acts. */
 import type { Host } from '../../support/world/host.ts'
 import type { Random } from '../../support/world/random.ts'
 import { masterAndStandby, syncSetOf } from './cast.ts'

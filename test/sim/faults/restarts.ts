@@ -11,7 +11,7 @@ import type { Fault, Stage } from './stage.ts'
 const ADDS_WITHIN_MS = 4_000
 
 export const restartFaults = {
-  /** Master or standby comes back on an old disk, while the other one is dead or cut off. */
+  /** Master or standby comes back on a stale disk, while the other one is dead or cut off. */
   putBackUnseen: {
     weight: 0.2,
     strike: (stage, random) => {
@@ -34,7 +34,7 @@ export const restartFaults = {
       return `${old.node}, to its current state, in ${ageMs.toFixed(0)} ms; ${away}`
     },
   },
-  /** A standby comes back on an old disk, and its master is cut off as soon as it is current. The arbiter has no later report of its log. */
+  /** A standby comes back on a stale disk, and its master is cut off as soon as it is current. The arbiter has no later report of its log. */
   putBackThenFailover: {
     weight: 0.1,
     strike: (stage, random) => {
@@ -58,7 +58,7 @@ export const restartFaults = {
       return `${standby.node}, to its current state, in ${ageMs.toFixed(0)} ms; then ${master.node} is cut off`
     },
   },
-  /** All hosts of the network, or of several clusters, lose power at once. Some boot late, and one may boot from an old disk. */
+  /** All hosts of the network, or of several clusters, lose power at once. Some boot late, and one may boot from a stale disk. */
   powerCut: {
     weight: 0.08,
     strike: (stage, random) => {

@@ -60,7 +60,7 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'missed-votes-bar',
-    'a master that only missed votes is barred',
+    'a master that only missed votes is quarantined',
     'mastership/audit/counters.ts',
     "errors.filter(({ kind }) => kind !== 'missed-votes')",
     'errors',

@@ -34,7 +34,7 @@ const DEFECTS: readonly Mutant[] = [
   ),
   mutant(
     'continuation-voids-itself',
-    'a continuation also gives up the blocks that follow from it',
+    'a continuation also rolls back the blocks that follow from it',
     '../formats/members/continuation.ts',
     'compareTokens(named, signer) < 0',
     'compareTokens(named, signer) <= 0',

@@ -49,7 +49,7 @@ const START: readonly Mutant[] = [
   },
   mutant(
     'current-from-the-first-chunk',
-    'a standby on an old disk counts as current before it has the whole log of its master',
+    'a standby on a stale disk counts as current before it has the whole log of its master',
     FOLLOWER,
     '&& hasLogOfMaster(state)',
     '',
@@ -208,7 +208,7 @@ const RECOVER: readonly Mutant[] = [
 const END: readonly Mutant[] = [
   mutant(
     'one-log-ends-a-recovery',
-    'the first log ends a recovery, although it may come from an old disk',
+    'the first log ends a recovery, although it may come from a stale disk',
     ENDING,
     'log !== null && missing.length === 0',
     'log !== null',

@@ -228,7 +228,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     REPLACED,
     defect(
       'fenced-outsider-unmarked',
-      'a fenced node counts as lost only if an old disk has it in the sync set',
+      'a fenced node counts as lost only if a stale disk has it in the sync set',
       disaster([1, 3], 'removal', { registry: 'empty', disks: ['old', 'lost', 'old'] }),
       [BEST, '(restore.fenced ?? [])', '[]'],
     ),

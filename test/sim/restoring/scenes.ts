@@ -241,7 +241,7 @@ export const SCENES = {
     },
   },
   secondRestore: {
-    title: '[RG13] a second restore keeps the mark of the first, although the emptied node has got an old disk',
+    title: '[RG13] a second restore keeps the mark of the first, although the emptied node has got a stale disk',
     network: [2, 3],
     play(play) {
       const { master, standby, world, hosts } = play

@@ -26,7 +26,7 @@ function damageOfCluster(world: World, cluster: ClusterId): Damage {
   // A master that was frozen or had a slow disk may notice only now that it must resign (EL2).
   const works = master.alive && !master.frozen && master.diskSlowness === 1
   if (works && isLeading(master.state)) return master.state.election.log.resumed ? 'failover' : 'none'
-  // RG2: if all have restarted, and one on an old disk, the master may not be able to take over their logs.
+  // RG2: if all have restarted, and one on a stale disk, the master may not be able to take over their logs.
   const hosts = registry.syncSet.map((node) => world.host(node))
   const hasCurrent = hosts.some(({ alive, state }) => alive && isCurrent(state))
   return !hasCurrent && hosts.some(({ wiped }) => wiped) ? 'recovery' : 'failover'

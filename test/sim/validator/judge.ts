@@ -66,7 +66,7 @@ const MOMENTS = {
     return lost
   },
   /** The chain stands at a height that the disk may lack, while the engines catch up with the blocks from before. */
-  'with an old disk': (scene) => {
+  'with a stale disk': (scene) => {
     const { world, engines, random, hosts } = scene
     const lost = anyHost(scene)
     const left = without(hosts, lost)
@@ -117,7 +117,7 @@ export function loseHostAndJudge(stage: Stage, engines: Engines, seed: number, b
     if (!signAgain(hosts)) return stuck('the validator does not vote, although all hosts are well')
     world.run(random.pick([0, 5_000]))
 
-    const moment = random.pick([...(Object.keys(MOMENTS) as (keyof typeof MOMENTS)[]), 'with an old disk' as const])
+    const moment = random.pick([...(Object.keys(MOMENTS) as (keyof typeof MOMENTS)[]), 'with a stale disk' as const])
     const lost = MOMENTS[moment]({ world, engines, random, hosts, master: world.masterOf('c1') ?? hosts[0]! })
     const left = without(hosts, lost)
     const isCutOff = random.chance(0.5)

@@ -1,4 +1,4 @@
-/** Three scenes in which one node of c1, a cluster of three, starts from an old disk while the node that knows better is out of its reach. */
+/** Three scenes in which one node of c1, a cluster of three, starts from a stale disk while the node that knows better is out of its reach. */
 import { cpSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,7 +8,7 @@ import type { E2eNetwork } from './network.ts'
 import { rolesIn } from './roles.ts'
 import { CONTROL_PLANE, type Wiring } from './wiring.ts'
 
-/** How long a node with an old disk gets to do harm. Longer than every wait of the preset `metro` after which a node acts on silence. */
+/** How long a node with a stale disk gets to do harm. Longer than every wait of the preset `metro` after which a node acts on silence. */
 const ALONE_MS = 3_000
 const LINKED = { timeout: 60_000 }
 /** Not copied or put back: the checker's evidence, and the id of a process. */
@@ -25,7 +25,7 @@ export interface Stage {
 
 /** Each scene leaves all nodes running and all wires mended. */
 export const SCENES = {
-  async 'a standby starts from an old disk while its master is cut off'(stage: Stage) {
+  async 'a standby starts from a stale disk while its master is cut off'(stage: Stage) {
     const { network, wiring } = stage
     const { master, standby, ordinary } = await withoutWitnesses(stage)
     const putBack = snapshot(network, standby)
@@ -38,7 +38,7 @@ export const SCENES = {
     network.start(ordinary)
   },
 
-  async 'a master starts from an old disk while its standby reboots'(stage: Stage) {
+  async 'a master starts from a stale disk while its standby reboots'(stage: Stage) {
     const { network } = stage
     const { master, standby, ordinary } = await withoutWitnesses(stage)
     const putBack = snapshot(network, master)

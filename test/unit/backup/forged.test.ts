@@ -280,7 +280,7 @@ test('[RC5] a folder whose last blocks are given up is not valid, and one that e
   const from = async (height: number) => ({ notices: [await provenChangesOf(genesis).continueFrom(height)] })
   await expect(verify(folders.idle, await from(2))).rejects.toMatchObject({
     ...DAMAGED,
-    message: expect.stringContaining('the first bad height is 3: its last blocks are given up'),
+    message: expect.stringContaining('the first bad height is 3: its last blocks are rolled back'),
   })
   expect(await verify(folders.idle, await from(5))).toMatchObject({ height: 5 })
 })

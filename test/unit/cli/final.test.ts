@@ -42,7 +42,7 @@ describe('what a final statement ends', () => {
     expect(whatEnds(ofNode('c1-n2'), listed(away))[0]).toContain('no standby is ready: it stays master until')
     expect(whatEnds(ofNode('c1-n1'), listed(NODES))[0]).toContain('c1-n1 is the only standby of c1')
     const holder = NODES.map((one) => ({ ...one, barred: one.node === 'c1-n1' }))
-    expect(whatEnds(ofNode('c1-n1'), listed(holder))[0]).toContain('c1-n1 is barred, but holds the log of c1')
+    expect(whatEnds(ofNode('c1-n1'), listed(holder))[0]).toContain('c1-n1 is quarantined, but holds the log of c1')
     expect(whatEnds(ofNode('c1-n3'), listed(NODES))[0]).toContain('c1-n3 is an ordinary node of c1')
     expect(whatEnds(ofNode('c1-n4'), listed(NODES))[0]).toContain('has never seen c1-n4')
     expect(whatEnds(ofNode('c1-n2'), null)).toEqual([key('c1-n2')])

@@ -108,7 +108,7 @@ c3 has voted for height 7000: only votes for the same height count together.
   it('[LE19] refuses a height that is over, and with an explanation one that is close', async () => {
     for (const [at, why] of [
       ['1001', 'the chain has reached height 1000, and a vote counts only for a height that is not reached yet'],
-      ['1100', 'height 1100 is only 100 blocks away: most members must vote before it'],
+      ['1100', 'height 1100 is only 100 blocks away: a supermajority of the members must vote before it'],
     ] as const) {
       const outcome = await vote('--at', at, ...owner('c1'))
       expect(outcome.status).toBe(65)

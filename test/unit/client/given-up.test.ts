@@ -60,7 +60,7 @@ test('[RC5] a header that a client has verified proves nothing once it is given 
     await client.provenQuery('record/k')
     liar.lie = (_, body) => ({ ...body, continuations })
     await client.provenMembers()
-    await expect(client.provenQuery('record/k')).rejects.toThrow('is given up')
+    await expect(client.provenQuery('record/k')).rejects.toThrow('is rolled back')
   })
 })
 
@@ -73,6 +73,6 @@ test('[RC5] the console proves nothing from given-up blocks, or from a node with
     return checkProof(JSON.stringify(genesis), said, { transaction: transaction! }, ask)
   }
   expect((await check(1, 'behind')).text).not.toContain('baton-continuation')
-  await expect(check(2, null)).rejects.toThrow('is given up')
+  await expect(check(2, null)).rejects.toThrow('is rolled back')
   await expect(check(1, 'other-chain')).rejects.toThrow('blocks or results that the network has not')
 })

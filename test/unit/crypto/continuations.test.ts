@@ -64,7 +64,7 @@ test('[RC5] a block that is given up proves nothing any more, and one that is ke
     { ok: true },
     {
       code: 'PROOF_INVALID',
-      why: expect.stringMatching(/block 22 is given up: c1, c2, c3, c4 continued the chain from block 15/),
+      why: expect.stringMatching(/block 22 is rolled back: c1, c2, c3, c4 continued the chain from block 15/),
     },
   ])
 })

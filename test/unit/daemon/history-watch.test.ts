@@ -84,7 +84,7 @@ test('[RC5] a node starts again when a removal is given up, and ends when its ow
   await founder.take(founder.chain.continueFrom(5))
   expect(founder.seen.restarts).toBe(1)
   await newcomer.take(newcomer.chain.next({ kind: 'admit', member: FIFTH }))
-  await expect(newcomer.take(newcomer.chain.continueFrom(5))).rejects.toThrow('given up the block that admitted c5')
+  await expect(newcomer.take(newcomer.chain.continueFrom(5))).rejects.toThrow('rolled back the block that admitted c5')
 })
 
 test('[RC5] a node holds back a continuation from another block than its own, or from another genesis', async () => {

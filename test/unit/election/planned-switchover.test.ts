@@ -42,7 +42,7 @@ describe('a planned switch', () => {
     ['not due yet', { ...PLANNED, due: false }, {}],
     ['a switch to another node', { ...PLANNED, to: C }, {}],
     ['a switch without a chosen node yet', { ...PLANNED, to: null as NodeId | null }, {}],
-    ['a switch to this node while it is barred', PLANNED, { bars: [B] }],
+    ['a switch to this node while it is quarantined', PLANNED, { bars: [B] }],
     ['a switch to this node while it is outside the sync set', PLANNED, { syncSet: [A, C] }],
     ['missing', null, {}],
   ])('[EL8, RG9] is not claimed when it is %s', (_, switchover, more) => {

@@ -133,7 +133,7 @@ test('[SG3] the word that no other signer is left counts for a while only, and n
   expect(master.told).toEqual([at(20)])
 })
 
-test('[SG3, RG2] a log from an old disk lacks signatures that the chain has', async () => {
+test('[SG3, RG2] a log from a stale disk lacks signatures that the chain has', async () => {
   const master = new Master(signedAt(15))
   master.chain = { height: 20, signed: 20 }
   expect(await master.check(at(21))).toContain('has signed height 20')

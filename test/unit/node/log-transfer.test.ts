@@ -108,7 +108,7 @@ test.each([
   decides(world, host, height, block)
 })
 
-test('[RC3 RG2] a recovering master of the last clean sync set keeps its own acts when it gets the log of an old disk', () => {
+test('[RC3 RG2] a recovering master of the last clean sync set keeps its own acts when it gets the log of a stale disk', () => {
   const { world, height, block, oldDisk } = unseenPrecommit()
   world.host('c1-n1').putBack(oldDisk)
   recovers(world, 'c1-n3')

@@ -21,7 +21,7 @@ function withWrongHolder() {
   return world
 }
 
-test('[RG5, RG9] a node that is barred for wrong results holds the log, is reported as no standby, and does not take over', () => {
+test('[RG5, RG9] a node that is quarantined for wrong results holds the log, is reported as no standby, and does not take over', () => {
   const world = withWrongHolder()
   expect(world.authorities.get('c1' as ClusterId)!.view()).toMatchObject({ master: 'c1-n2', bars: ['c1-n1'] })
   expect(syncSetOf(world, 'c1')).toContain('c1-n1')

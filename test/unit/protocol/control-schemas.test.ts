@@ -129,10 +129,10 @@ const TO: readonly ToAuthority[] = [
   {
     t: 'asked',
     request: 2,
-    outcome: { ok: false, code: 'NOT_ELECTABLE', why: 'it is barred', retryAfterMs: null },
+    outcome: { ok: false, code: 'NOT_ELECTABLE', why: 'it is quarantined', retryAfterMs: null },
     events: [],
   },
-  { t: 'switchover', request: 4, token, id: 's1', to: C1A, why: 'c1 goes home to site x' },
+  { t: 'switchover', request: 4, token, id: 's1', to: C1A, why: 'c1 fails back to site x' },
 ]
 
 test('[PV2] the frames of this link match the stored ones', () => {

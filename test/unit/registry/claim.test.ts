@@ -94,7 +94,7 @@ describe('who may claim', () => {
     const cluster = afterTheMasterDied()
     const { registry } = cluster
     cluster.state = { ...cluster.state, registry: { ...registry, bars: [B] } }
-    expect(cluster.claim(B, REFUSED)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE', why: 'c1-b is barred' })
+    expect(cluster.claim(B, REFUSED)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE', why: 'c1-b is quarantined' })
     cluster.state = { ...cluster.state, registry }
     cluster.register(B, { noFailover: true })
     expect(cluster.claim(B, REFUSED)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })

@@ -40,7 +40,7 @@ describe('the explanation', () => {
       (cluster) => cluster.close(B),
       'c1-b could not take over: it has no session with the arbiter',
     ],
-    ['a barred standby', (cluster) => cluster.order('o-1', B), 'c1-b could not take over: c1-b is barred'],
+    ['a barred standby', (cluster) => cluster.order('o-1', B), 'c1-b could not take over: c1-b is quarantined'],
     ['a standby with noFailover', (cluster) => cluster.register(B, { noFailover: true }), 'c1-b has noFailover set'],
     [
       'a standby whose certificate has expired',

@@ -192,7 +192,7 @@ function perform(cluster: RegistryUnderTest, each: Action): void {
     }
     case 'verified':
       if (registry.status === 'founded' && cluster.verified(each.node, at(each.epoch)).ok) {
-        // RG9: only an operator lifts the bar on an evicted node.
+        // RG9: only an operator lifts the quarantine of an evicted node.
         const isEvicted = registry.quarantine.some(({ node, evicted }) => node === each.node && evicted)
         expect(cluster.registry.bars.includes(each.node)).toBe(isEvicted)
       }

@@ -83,7 +83,7 @@ describe('a node of the sync set that has lost its log', () => {
     cluster.order('o-1', A)
     expect(cluster.claim(A, LOST, EMPTY_CLAIM)).toMatchObject({
       code: 'NOT_ELECTABLE',
-      why: `${A} is barred`,
+      why: `${A} is quarantined`,
       retryAfterMs: LIMITS.standbySilentMs,
     })
     expect(cluster.claim(B, LOST, EMPTY_CLAIM)).toEqual({ ok: true })

@@ -42,7 +42,7 @@ describe('allow-data-loss', () => {
     expect(cluster.registry).toMatchObject({ recovery: null, dataLoss: null, lastGrant: { recovering: false } })
     cluster.order('o-1', C)
     cluster.operator({ act: 'allow-data-loss', node: C })
-    expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-c is barred' })
+    expect(cluster.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-c is quarantined' })
   })
 
   test('[RG6] is used up by any grant, because it referred to the token before it', () => {

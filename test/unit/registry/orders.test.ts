@@ -40,7 +40,7 @@ describe('an order', () => {
     expect(cluster.claim(A, OWN)).toEqual({ ok: true })
     expect(cluster.registry).toMatchObject({ epoch: 2, master: A, bars: [A], orders: [{ id: 'o-1' }] })
     cluster.reshape([A, B])
-    expect(cluster.claim(A, OWN)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-a is barred' })
+    expect(cluster.claim(A, OWN)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-a is quarantined' })
     expect(cluster.claim(B, ordered('o-1'))).toEqual({ ok: true })
   })
 
@@ -76,7 +76,7 @@ describe('an order', () => {
     expect(cluster.claim(B, ordered('o-1'))).toMatchObject({ code: 'PAUSED' })
   })
 
-  test('[RG9] also waits when the only standby is barred, has noFailover, or came back with a shorter log', () => {
+  test('[RG9] also waits when the only standby is quarantined, has noFailover, or came back with a shorter log', () => {
     const barred = foundedCluster()
     barred.order('o-1', B)
     expect(barred.order('o-2', A).events).toMatchObject([{ event: 'ordered' }, { event: 'order-waits' }])
@@ -95,7 +95,7 @@ describe('an order', () => {
     cluster.order('o-1', B)
     expect(cluster.registry).toMatchObject({ bars: [B], orders: [] })
     cluster.close(A)
-    expect(cluster.claim(B, { kind: 'refused' })).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-b is barred' })
+    expect(cluster.claim(B, { kind: 'refused' })).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-b is quarantined' })
   })
 
   test('[RG9, RG1] is accepted once: repeating its id changes nothing, also after it has ended', () => {

@@ -25,7 +25,7 @@ describe('a recovering grant', () => {
   test('[RG6] is not made to a barred node, or to one with noFailover', () => {
     const barred = lostCluster()
     barred.state = { ...barred.state, registry: { ...barred.registry, bars: [C] } }
-    expect(barred.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-c is barred' })
+    expect(barred.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-c is quarantined' })
     const shy = lostCluster()
     shy.register(C, { noFailover: true })
     expect(shy.claim(C, LOST)).toMatchObject({ code: 'NOT_ELECTABLE', why: 'c1-c has noFailover set' })

@@ -113,7 +113,7 @@ describe('a planned switchover', () => {
         why: 'c1-c is not in the sync set: the master picks a new standby while the present one is stopped. Ask baton can-stop there first',
       },
     ],
-    ['a barred node', (cluster) => cluster.order('o-1', B), B, { code: 'NOT_ELECTABLE', why: 'c1-b is barred' }],
+    ['a barred node', (cluster) => cluster.order('o-1', B), B, { code: 'NOT_ELECTABLE', why: 'c1-b is quarantined' }],
     [
       'a node that may not be elected',
       (cluster) => cluster.register(B, { noFailover: true }),
@@ -274,7 +274,7 @@ describe('a switchover at a later time', () => {
 })
 
 describe('a switchover that the master asks for', () => {
-  const why = 'c1 goes home to site y'
+  const why = 'c1 fails back to site y'
   const asks = (cluster: RegistryUnderTest, node = A, id = 'h-1', at = cluster.token) =>
     outcomeOf(cluster.send({ kind: 'switchover', from: REQUEST, node, token: at, id, to: B, why }))
 

@@ -132,7 +132,7 @@ test(
 
     const continuation = await provenChangesOf(genesis).continueFrom(3, { epoch: 2 })
     writeFileSync(changes, `${continuation}\n`)
-    expect((await ask('--owner-changes', changes)).stderr).toContain('is given up')
+    expect((await ask('--owner-changes', changes)).stderr).toContain('is rolled back')
     expect((await baton('export', 'blocks', '--archive', archive, '--owner-changes', changes)).stderr).toContain(
       'is given up',
     )
@@ -140,7 +140,7 @@ test(
 
     await archiveAll(portsOf(rebuilt, archive, { notices: () => [continuation] }))
     for (const network of [before, rebuilt]) network.store.close()
-    expect((await ask()).stderr).toContain('is given up')
+    expect((await ask()).stderr).toContain('is rolled back')
     expect(await baton('block', '2', '--archive', archive, '--save', join(own, 'proof'))).toMatchObject({ status: 0 })
     expect(await baton('verify', join(own, 'proof'))).toMatchObject({ status: 0 })
   },

@@ -58,6 +58,6 @@ test('[AR9, RC5] a node serves no archived block that it knows to be given up', 
     await provenChangesOf(genesis).continueFrom(3, { epoch: 2 }),
   ])
   await expect(earlier.blocksFrom(5 as Height, 60_000)).rejects.toMatchObject({ code: 'NOT_HERE' })
-  expect(failed).toHaveBeenLastCalledWith(expect.stringContaining('is given up'))
+  expect(failed).toHaveBeenLastCalledWith(expect.stringContaining('is rolled back'))
   network.store.close()
 })

@@ -225,7 +225,7 @@ test.each(Object.keys(FRAMES) as ToAuthority['t'][])(
       if (!parsed.ok) expect(answers).toMatchObject([{ t: 'refused', code: parsed.code }])
       else if (REQUESTS.includes(parsed.value.t)) {
         const { request } = parsed.value as { readonly request?: number }
-        // A node that is not barred has nothing to prove and gets a success (RG1), which changes nothing either.
+        // A node that is not quarantined has nothing to prove and gets a success (RG1), which changes nothing either.
         expect(answers).toMatchObject([{ t: 'reply', request, ...(t === 'verified' ? {} : { ok: false }) }])
       }
       if (!parsed.ok || parsed.value.t !== 'report') expect(await durable(cluster), text).toEqual(before)

@@ -48,7 +48,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
   },
   baton_cluster_orders: { help: 'Number of active orders', read: ({ state }) => one(state?.orders.length) },
   baton_cluster_barred_nodes: {
-    help: 'Number of nodes barred from election',
+    help: 'Number of quarantined nodes',
     read: ({ state }) => one(state?.bars.length),
   },
   baton_cluster_errors: {

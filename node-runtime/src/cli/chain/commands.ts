@@ -14,7 +14,7 @@ const SAVE_OPTION = ['--save <file>', 'with --genesis: new file for the proof, w
 const ARCHIVE_OPTION = ['--archive <folder>', 'with --genesis: read old blocks from this archive'] as const
 const ARCHIVE_CHANGES_OPTION = [
   '--owner-changes <file>',
-  'with --archive, from `baton owner changes`: refuses what was given up, or only former members have signed',
+  'with --archive, from `baton owner changes`: refuses what was rolled back, or only former members have signed',
 ] as const
 const APPLICATION_OPTION = [
   '--application <file>',

@@ -52,7 +52,7 @@ function describe({ cluster, dialOnly, rules, warnings }: Firewall): readonly st
   )
   const isProxied = rules.some(({ direction }) => direction === 'proxy')
   return [
-    `Member ${cluster} needs these TCP connections. ${dialOnly ? 'It only dials: none comes from outside.' : 'Other members, if there are any, connect to it.'}`,
+    `Member ${cluster} needs these TCP connections. ${dialOnly ? 'It is outbound-only: none comes from outside.' : 'Other members, if there are any, connect to it.'}`,
     '',
     formatTable([
       ['DIRECTION', 'FROM', 'TO', 'FOR'],

@@ -80,7 +80,7 @@ export async function awaitBlocks(
       const all = givenUpAfter(Math.max(0, height), first.copies)!.heights
       throw new BatonError('NOT_ELECTABLE', `${has}, and ${master} ${stays}: ${cluster} does not vote yet`, {
         why: 'the chain could continue without blocks of which a copy exists',
-        remedy: `${fix}. To give up the blocks that ${master} lacks, add --give-up ${heightsWord([all])}`,
+        remedy: `${fix}. To roll back the blocks that ${master} lacks, add --give-up ${heightsWord([all])}`,
       })
     }
     height = next

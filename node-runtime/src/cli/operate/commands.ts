@@ -27,7 +27,7 @@ export function addCommands(program: Command) {
 
 function addSwitchover(program: Command) {
   const command = asOperation(program.command('switchover'))
-    .description('switch to another master as planned: no request fails, and no node is barred')
+    .description('switch to another master as planned: no request fails, and no node is quarantined')
     .argument('<cluster>')
     .option('--to <node>', 'new master, a node of the sync set (default: the best)')
     .option('--at <time>', 'time, or delay such as 2h (default: now)')
@@ -39,7 +39,7 @@ function addSwitchover(program: Command) {
 
 function addFailover(program: Command) {
   const command = asOperation(program.command('failover'))
-    .description('replace the master and bar it from election; it stays master until another node can take over')
+    .description('replace the master and quarantine it; it stays master until another node can take over')
     .argument('<cluster>')
     .option('--no-wait', 'do not wait for the new master')
     .option(...YES)
@@ -123,12 +123,12 @@ function addResume(program: Command): void {
 
 function addEvictAndClear(parent: Command): void {
   asOperation(parent.command('evict'))
-    .description('remove a node from the sync set, and bar it from election until an operator clears it')
+    .description('remove a node from the sync set, and quarantine it until an operator clears it')
     .argument('<node>')
     .option(...YES)
     .action(lazy(async () => (await import('./evict.ts')).evict))
   asOperation(parent.command('clear'))
-    .description('lift the bar on a node, so that it can be elected again, and forget its errors')
+    .description('lift the quarantine of a node, so that it can be elected again, and forget its errors')
     .argument('<node>')
     .option(...YES)
     .action(lazy(async () => (await import('./clear.ts')).clear))
@@ -142,7 +142,7 @@ function addRecovery(program: Command): void {
     .action(lazy(async () => (await import('./fence.ts')).fence))
   const recovery = program.command('recovery').description('recover a cluster that has lost nodes of its sync set')
   asOperation(recovery.command('continue'))
-    .description('vote again with the logs and blocks that are here; what only lost disks had is given up')
+    .description('vote again with the logs and blocks that are here; what only lost disks had is rolled back')
     .argument('<cluster>')
     .option(...YES)
     .option(...GIVE_UP)

@@ -10,7 +10,7 @@ export async function evict(node: string, options: OperationOptions): Promise<vo
     const { cluster } = operator
     const { master } = (await founded(client, cluster)).state
     const switches = node === master ? ' It is the master, so another node takes over first.' : ''
-    const danger = `${node} stays barred until it is cleared, and leaves the sync set once it can be replaced or its process ends.${switches}`
+    const danger = `${node} stays quarantined until it is cleared, and leaves the sync set once it can be replaced or its process ends.${switches}`
     const fields = { id: randomUUID(), node }
     await perform(client, { name: 'evict', cluster, fields, danger, seen: masterOf }, options)
   })

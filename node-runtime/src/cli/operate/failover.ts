@@ -10,7 +10,7 @@ export async function failover(cluster: string, options: Options['failover']): P
   await connected({ cluster }, options, async ({ client }) => {
     const { state: before } = await founded(client, cluster)
     const { master } = before
-    const danger = `${master} will be replaced as soon as another node can take over, and stays barred until it is verified or cleared.`
+    const danger = `${master} will be replaced as soon as another node can take over, and stays quarantined until it is verified or cleared.`
     const fields = { id: randomUUID(), node: master }
     const done = await perform(client, { name: 'order', cluster, fields, danger, seen: masterOf }, options)
     if (done !== null && options.wait !== false) await awaitSwitch(client, cluster, before, options)

@@ -104,6 +104,6 @@ export function inventoryLines({ copies, silent }: Inventory): string {
   return [
     ...copies.map((copy) => `${copyLine(copy)}.`),
     ...silent.map((node) => oneLine(`${node} does not answer, and may have later blocks.`)),
-    `If the chain has stalled, whatever was acknowledged after block ${reachable(0, copies)} is given up.`,
+    `If the chain has stalled, whatever was acknowledged after block ${reachable(0, copies)} is rolled back.`,
   ].join('\n')
 }

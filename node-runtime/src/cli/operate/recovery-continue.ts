@@ -61,8 +61,8 @@ function dangerFor({ cluster, syncSet, lastClean }: RegistryView, { copies, tips
   const last = reachable(0, copies)
   return [
     `${cluster} will vote again without what it has lost.`,
-    `Blocks at stake: all after block ${last}. If enough members do this, they are given up, with their changes of the members, although clients were told that they are decided.`,
-    `Votes at stake: those after block ${last} that only ${away.length === 0 ? '' : `${away.join(', ')} or `}an emptied or old disk had. ${cluster} first adopts those that the other members hold, and may contradict the rest.`,
+    `Blocks at stake: all after block ${last}. If enough members do this, they are rolled back, with their changes of the members, although clients were told that they are decided.`,
+    `Votes at stake: those after block ${last} that only ${away.length === 0 ? '' : `${away.join(', ')} or `}an emptied or stale disk had. ${cluster} first adopts those that the other members hold, and may contradict the rest.`,
     ...(keepsRecords
       ? [
           'Its program gets an older or empty log. Nothing is adopted for it, so it may contradict its votes: docs/start/own-consensus.md#after-a-lost-log',

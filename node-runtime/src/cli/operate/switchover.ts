@@ -11,7 +11,7 @@ import type { Options } from './commands.ts'
 import { founded, masterOf } from './current-master.ts'
 import { perform } from './perform.ts'
 
-/** A planned switch: no request fails, and no node is barred. @throws BatonError NOT_ELECTABLE, SETTLING, PAUSED … */
+/** A planned switch: no request fails, and no node is quarantined. @throws BatonError NOT_ELECTABLE, SETTLING, PAUSED … */
 export async function switchover(cluster: string, options: Options['switchover']): Promise<void> {
   const now = Date.now()
   const at = options.at === undefined ? 0 : parseTime('--at', options.at, now)

@@ -111,7 +111,7 @@ function checkVote(module: Hash, at: number, height: number, nodes: readonly Sur
   }
   if (at >= height + LEAST_AHEAD) return
   throw refused(
-    `the chain has reached height ${height}, and most members must vote before height ${at}`,
+    `the chain has reached height ${height}, and a supermajority of the members must vote before height ${at}`,
     `vote for height ${height + LEAST_AHEAD} or a later one; or add --yes if the others have voted for ${at} already`,
   )
 }

@@ -48,7 +48,7 @@ export async function rebuild({ config: file, from, yes, json, giveUp }: Options
       print(
         `${node} will get the chain from its peers again, as a new node does, and check it against the certificates.`,
       )
-      print('If it is barred for wrong results, it will execute all blocks from genesis on.')
+      print('If it is quarantined for wrong results, it will execute all blocks from genesis on.')
     } else
       print(
         `The backup is valid. ${node} will go back to its height ${backup.height} (${backup.time}), and then catch up.`,
@@ -76,7 +76,7 @@ async function stagedBackup(from: string, config: NodeConfig, json = false): Pro
 }
 
 function describeAside(aside: string, hasDatabase: boolean, listing: string | null): void {
-  if (listing !== null) print(`To list the transactions of the blocks that are given up: ${listing}`)
+  if (listing !== null) print(`To list the transactions of the blocks that are rolled back: ${listing}`)
   print(
     hasDatabase
       ? `The old database is in ${aside}. Delete it when the node agrees with the network again, and its blocks are kept elsewhere.`

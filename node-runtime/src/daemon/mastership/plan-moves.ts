@@ -43,7 +43,7 @@ export function planMoves(
       return
     }
     const { kind: event, home } = step
-    const why = `${cluster} goes home to site ${home}`
+    const why = `${cluster} fails back to site ${home}`
     if (step.kind === 'home-empty') {
       const sentence = `[election] home = "${home}", but ${cluster} has no node at this site: its master stays where it is`
       log.warn({ event, home }, sentence)

@@ -112,7 +112,7 @@ export class HistoryWatch {
     enqueue({ kind: 'continued', continuations: stoppingContinuations(known) })
     if (before === null || known.continued === before.continued) return
     if (memberIn(newestSet(known.longest), config.cluster) === null) {
-      const why = `the network has given up the block that admitted ${config.cluster}`
+      const why = `the network has rolled back the block that admitted ${config.cluster}`
       fail(
         new BatonError('UNKNOWN_CLUSTER', why, {
           remedy: 'run baton rebuild, and start the node when the members have admitted the cluster again',

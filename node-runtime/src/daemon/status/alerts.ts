@@ -196,13 +196,13 @@ function alertShownBy(event: NodeEvent, then: NodeState, repairsItself: () => bo
     case 'log-outdated':
       return {
         code: 'old-disk',
-        why: `this node has an old disk: ${event.why}. It does not vote, and gets its log back from another node of its cluster`,
+        why: `this node has a stale disk: ${event.why}. It does not vote, and gets its log back from another node of its cluster`,
         lasts: lacksLog,
       }
     case 'guard-cut-refused':
       return {
         code: 'old-disk',
-        why: `the master ${event.peer} has an old disk and lacks log entries. This node has them and does not follow it: run baton failover to make this node master`,
+        why: `the master ${event.peer} has a stale disk and lacks log entries. This node has them and does not follow it: run baton failover to make this node master`,
         cause: 'master-outdated',
         lasts: ({ guard: { role } }) => role.kind === 'following' && role.contradicted === true,
       }

@@ -30,7 +30,7 @@ const STEPPED_DOWN: Readonly<Record<string, string>> = {
   resigned: 'it has resigned, but no node has taken over yet',
   tokenConflict: 'two nodes were granted the same epoch',
   stopping: 'this node is stopping',
-  logLost: 'it has an old disk',
+  logLost: 'it has a stale disk',
 }
 
 const STANDINGS: Readonly<Record<Standing, string>> = {
@@ -100,7 +100,7 @@ export function describe(event: NodeEvent): Line {
       return line('warn', 'master-error', { master, error }, `this standby counts an error of its master: ${why}`)
     }
     case 'log-outdated': {
-      const sentence = `this node has an old disk: ${event.why}. It does not vote, and a node with a complete log takes over`
+      const sentence = `this node has a stale disk: ${event.why}. It does not vote, and a node with a complete log takes over`
       return line('error', 'log-outdated', { ...event.token, why: event.why }, sentence)
     }
     case 'stepped-down':

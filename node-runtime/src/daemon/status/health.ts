@@ -212,7 +212,7 @@ export function syncSetOf(state: NodeState): readonly NodeId[] {
   return state.election.view?.syncSet ?? []
 }
 
-/** Why this node may not be elected (RG9); null when it is not barred. */
+/** Why this node may not be elected (RG9); null when it is not quarantined. */
 export function quarantineOf({ election, config }: NodeState): QuarantineView | null {
   const { view } = election
   const { node } = config.election

@@ -164,7 +164,7 @@ async function withoutGivenUp(progress: Progress, resuming: Resuming): Promise<P
   await confirmPayingAgain(await barePaymentsAmong(new Set(signed), resuming), terminal)
   progress.takeBack(doubted)
   const lines = count === 1 ? '1 line is' : `${formatCount(count)} lines are`
-  terminal.tell(`The members have given up blocks since an earlier run, so ${lines} sent again.`)
+  terminal.tell(`The members have rolled back blocks since an earlier run, so ${lines} sent again.`)
   return progress
 }
 

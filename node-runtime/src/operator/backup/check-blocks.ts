@@ -64,7 +64,7 @@ export async function checkBlocks(
   const { transactions, tokens, tokenRows, lacks } = walk
   // RC5: the last block says of which chain all are. A later continuation may keep blocks that an earlier one gave up.
   const by = givenUpBy(trust.continuations ?? [], { height: chain.tip(), tokens: tokens?.entries ?? [] })
-  if (by !== null) throw damage(`its last blocks are given up: ${describeContinuation(by)}`, by.height + 1)
+  if (by !== null) throw damage(`its last blocks are rolled back: ${describeContinuation(by)}`, by.height + 1)
   return { blocks, transactions, tokens, tokenRows, lacks }
 }
 

@@ -69,7 +69,7 @@ async function stakeOf(
   const note = readCopiesNote(config.dataFolder)
   const staying = [inBackup]
   const shrinking: Span[] = []
-  // Only a peer with a whole log shows from which height on an order has given up blocks.
+  // Only a peer with a whole log shows from which height on an order has rolled back blocks.
   let left = note.left === 'ordered' && !running.some(({ hasLog }) => hasLog) ? undefined : note.left
   // RT6 has seen to the oldest blocks of a node with a retention.
   const firsts =

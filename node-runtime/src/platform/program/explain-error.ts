@@ -205,7 +205,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'to replace the master on purpose, run `baton switchover CLUSTER`, or stop the master with SIGTERM',
   },
   NOT_ELECTABLE: {
-    why: 'a node becomes master only if the arbiter hears it, it is in the sync set and not barred, and its log is complete',
+    why: 'a node becomes master only if the arbiter hears it, it is in the sync set and not quarantined, and its log is complete',
     remedy: '`baton explain CLUSTER` says what is missing',
   },
   PAUSED: {

@@ -174,7 +174,7 @@ export function configSchema(folder: string, engine: z.ZodType<EngineTable>) {
       voteJournal: flag.default(false),
       /** Milliseconds added to every fsync, for benchmarks. */
       injectFsyncMs: ms(0, 1_000).default(0 as Ms),
-      /** How long there must be no obstacle before a master goes home. */
+      /** How long there must be no obstacle before a master fails back. */
       homeAfterMs: timeout.default(LIMITS.homeAfterMs as Ms),
     }),
     /** The nodes of the network, of all clusters. */

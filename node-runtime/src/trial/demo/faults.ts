@@ -182,7 +182,7 @@ export async function spoilMaster(network: DemoNetwork, cluster: string, tell: T
   tell(`${cluster} has a new master, by the count of ${counter}: ${files.node} executes every block again`)
   if (errors.from === 'members')
     await waitFor(
-      `the bar on ${files.node}`,
+      `the quarantine of ${files.node}`,
       BAR_MS_MAX,
       async () => (await quarantineOf(files)) ?? undefined,
       STATUS_POLL_MS,
@@ -192,7 +192,7 @@ export async function spoilMaster(network: DemoNetwork, cluster: string, tell: T
   node.start()
   await network.whole()
   await network.withBlocks(
-    `the end of the bar on ${files.node}`,
+    `the end of the quarantine of ${files.node}`,
     BAR_MS_MAX,
     async () => (await quarantineOf(files)) === null,
     STATUS_POLL_MS,

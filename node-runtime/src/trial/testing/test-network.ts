@@ -188,7 +188,7 @@ function faultsOf(network: DemoNetwork, allFaults: boolean) {
         wrong.delete(node)
         await network.restart([node])
         const isCleared = async () => !(await registryOf(network, node.files.cluster)).bars.includes(node.files.node)
-        await waitFor(`the bar on ${node.files.node} to end`, BAR_MS_MAX, isCleared, 250)
+        await waitFor(`the quarantine of ${node.files.node} to end`, BAR_MS_MAX, isCleared, 250)
       }
       await network.whole()
       for (const { cluster } of network.files.owners) await workingMaster(network, cluster)

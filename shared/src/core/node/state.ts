@@ -78,7 +78,7 @@ export function tipHeight(state: NodeState): Height {
   return state.chain.tip.height
 }
 
-/** The other nodes of the cluster. An old disk lacks those that have joined since, but they or their peers say so. */
+/** The other nodes of the cluster. A stale disk lacks those that have joined since, but they or their peers say so. */
 export function knownNodes({ restart, election }: NodeState): readonly NodeId[] {
   return [...restart.nodes, ...heardOf(election)]
 }

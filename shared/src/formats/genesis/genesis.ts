@@ -67,7 +67,7 @@ export interface ClusterPolicy {
   /** EL8: how long an unforced switch back waits, and how often a living master may be replaced. */
   readonly settleTimeMs: number
   readonly switchesPerHour: number
-  /** RG9: `verified` (the default) lifts the bar on a node once it has re-synced and verified itself; `operator` leaves that to an operator. */
+  /** RG9: `verified` (the default) lifts the quarantine of a node once it has re-synced and verified itself; `operator` leaves that to an operator. */
   readonly barsEnd?: 'verified' | 'operator' | undefined
 }
 

@@ -83,7 +83,7 @@ export class Audits {
       const rests = by?.node === order.node && score >= state.policy.threshold
       const barsRightly = !bars || errors.score(cluster, now, 'missed-votes') >= state.policy.threshold
       if (!rests || !barsRightly) {
-        const what = `${order.node} is ordered out${bars ? ' and barred' : ''} for "${order.why}" at ${score} of ${state.policy.threshold}`
+        const what = `${order.node} is ordered out${bars ? ' and quarantined' : ''} for "${order.why}" at ${score} of ${state.policy.threshold}`
         this.#scene.breach('NW5 an order needs the threshold', what)
       }
       if (this.#activeOrder !== null) {

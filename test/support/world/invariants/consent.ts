@@ -140,7 +140,7 @@ export class Consent {
   /**
    * The one limit: every party has forgotten, and none can tell. No node that is heard or awaited has the block or vote on its disk, in its archive
    * or in its memory, and no registry has heard of that height. That suffices for a vote, which may never have reached anybody. A block has
-   * been on the disks of a quorum, and an empty disk shows that it has forgotten. So the loss of a block must also be invisible: an old disk has
+   * been on the disks of a quorum, and an empty disk shows that it has forgotten. So the loss of a block must also be invisible: a stale disk has
    * replaced one that had reached its height, or a voter has only empty disks and an empty registry, as at its first start.
    */
   #isForgotten(first: Promised, voters: readonly ClusterId[]): boolean {

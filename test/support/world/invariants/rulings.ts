@@ -85,7 +85,7 @@ export class Rulings {
     const other = node !== registry.master
     if (isFrozen(registry)) this.#scene.breach('RG8 a frozen registry makes no grant', `${node} is granted`)
     if (other && registry.bars.includes(node)) {
-      this.#scene.breach('RG9 a barred node is not elected', `${node} is granted although it is barred`)
+      this.#scene.breach('RG9 a barred node is not elected', `${node} is granted although it is quarantined`)
     }
     if (other && registry.pause !== null && wall < registry.pause.until) {
       this.#scene.breach(

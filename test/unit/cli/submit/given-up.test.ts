@@ -1,4 +1,4 @@
-/** A file that is submitted again after the members have given up blocks. */
+/** A file that is submitted again after the members have rolled back blocks. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test, vi } from 'vitest'

@@ -27,7 +27,7 @@ test('[EL9] there is no obstacle in a healthy cluster, also after the end of a p
 
 test.each<[string, NodeState]>([
   ['ann has paused switches', withView({ pause: { by: 'ann', why: 'firewall', until: 1_001 as UnixMs } })],
-  ['a node is barred', withView({ bars: ['c1-n3' as NodeId] })],
+  ['a node is quarantined', withView({ bars: ['c1-n3' as NodeId] })],
   ['the cluster is recovering', withView({ recovering: true })],
   ['a switchover is planned', withView({ switchover: { id: 's-1' } as never })],
   ['c1-n2 is stalled', withStandby({ stalled: true })],

@@ -73,7 +73,9 @@ function linesOf(head: string, verified: VerifiedArchive, unknown: readonly stri
     `checked: ${files} files, ${blocks} blocks with their certificates, ${transactions} receipts`,
     ...gaps.map(({ from, to }) => `gap: the blocks ${from} to ${to} are missing`),
     ...damaged.map(({ why }) => `damaged: ${why}`),
-    ...givenUp.map((file) => `given up: ${file} ends in a history that the members have given up, and proves nothing`),
+    ...givenUp.map(
+      (file) => `given up: ${file} ends in a history that the members have rolled back, and proves nothing`,
+    ),
     ...foreign.map((name) => `not checked: ${name}, which is of another network`),
     ...unknown.map((one) => `not checked: ${one}`),
     ...(last === null ? [] : [`result at height ${last.height}: ${last.result}`]),

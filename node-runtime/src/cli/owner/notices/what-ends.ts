@@ -96,7 +96,7 @@ function roleThatEnds({ node, cluster, role, revoked, barred }: ListedNode, node
         : `${node} is master of ${cluster}, and no standby is ready: it stays master until another node can take over`
     case 'standby':
       if (barred && ready.length === 0)
-        return `${node} is barred, but holds the log of ${cluster}: with durability "required", the cluster does not vote until another node holds it`
+        return `${node} is quarantined, but holds the log of ${cluster}: with durability "required", the cluster does not vote until another node holds it`
       return ready.length > 0
         ? `${node} is standby of ${cluster}, beside ${ready.join(', ')}`
         : `${node} is the only standby of ${cluster}: until another node replaces it, none can take over if the master dies`

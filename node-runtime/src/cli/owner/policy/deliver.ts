@@ -158,7 +158,7 @@ function reviewPlaces(known: KnownNotices, payload: PolicyChange): Pick<Review, 
   const isFine = freed > 0 || places.fits(notice, known.trust.clusters.length, SPARE_NOTICES)
   const remedy = payload.frees === undefined ? '--free-places may make room' : 'none of them can be freed'
   return {
-    effects: freed === 0 ? [] : [`${freed} obsolete notice(s) give up their places`],
+    effects: freed === 0 ? [] : [`${freed} obsolete notice(s) free their slots`],
     refusals: isFine
       ? []
       : [`${payload.cluster} needs its last places among the notices for revocations, and ${remedy}`],

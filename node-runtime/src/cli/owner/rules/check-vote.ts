@@ -27,7 +27,7 @@ export function checkHeight(version: number, at: number, yes: boolean, status: N
     throw new BatonError('BAD_REQUEST', why, { remedy })
   }
   if (at < enough && !yes) {
-    const why = `height ${at} is only ${at - height} blocks away: most members must vote before it, and their nodes prepare until then`
+    const why = `height ${at} is only ${at - height} blocks away: a supermajority of the members must vote before it, and their nodes prepare until then`
     throw new BatonError('BAD_REQUEST', why, { remedy: `${remedy}; or add --yes if they have voted for ${at} already` })
   }
 }

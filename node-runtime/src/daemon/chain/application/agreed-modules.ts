@@ -106,6 +106,6 @@ function keepFirst({ applications: { configured }, config: { genesis, dataFolder
   if (noted === hash) return
   noteFirst(dataFolder, hash)
   if (noted === undefined) return
-  const why = `the application has changed since the last start, from ${noted ?? 'the built-in one'} to ${hash ?? 'the built-in one'}. If its results differ, this node is barred, and with a third of the members the chain stalls. Change a module by vote: baton application vote`
+  const why = `the application has changed since the last start, from ${noted ?? 'the built-in one'} to ${hash ?? 'the built-in one'}. If its results differ, this node is quarantined, and with a third of the members the chain stalls. Change a module by vote: baton application vote`
   log.warn({ event: 'application-not-agreed', module: hash }, why)
 }

@@ -1,4 +1,4 @@
-/** AR6: files that are whole, and end in a history that the members have given up (RC5). */
+/** AR6: files that are whole, and end in a history that the members have rolled back (RC5). */
 
 import { createWriteStream } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'

@@ -72,7 +72,7 @@ export function keepArchive(ports: ArchivePorts, jobs: Pick<Jobs, 'add' | 'isSto
       for (const file of await setGivenUpAside(await archiver.list(), ports.genesis, await archiver.trust()))
         log.warn(
           { event: 'archive-given-up', file },
-          `${file} ends in a history that was given up. ${file}.lost.jsonl lists what clients must submit again`,
+          `${file} ends in a history that was rolled back. ${file}.lost.jsonl lists what clients must submit again`,
         )
       continuations = known
     }

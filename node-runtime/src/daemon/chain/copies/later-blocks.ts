@@ -201,7 +201,7 @@ export class LaterBlocks {
     )
     if (stuck.heights !== null && Math.max(0, ...heights) >= stuck.heights.to) return []
     const what = describeCopy({ ...stuck, why: stuck.why ?? `it has no file with block ${reach + 1}` })
-    const why = `${what}. Fix that and restart the node, before the blocks after ${reach} are given up`
+    const why = `${what}. Fix that and restart the node, before the blocks after ${reach} are rolled back`
     return [{ code: 'archive-gap', why, cause: stuck.heights === null ? 'archive-empty' : 'archive-unexecuted' }]
   }
 }

@@ -129,7 +129,7 @@ export class StateTaker {
     return isRebuilt(this.#node.config.dataFolder, state.chain.tip)
   }
 
-  /** RT7: the peers that are ahead have dropped the next block. Then even a master, or a node that is barred, has no other way. */
+  /** RT7: the peers that are ahead have dropped the next block. Then even a master, or a node that is quarantined, has no other way. */
   #isStranded(): boolean {
     const { state, clock } = this.#node
     const { height } = state().chain.tip
@@ -160,7 +160,7 @@ export class StateTaker {
   /** How many blocks peers say that this node lacks. */
   #lacks(): number {
     const state = this.#node.state()
-    // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
+    // RG9: a node that is quarantined for wrong results executes every block again, to show that its program is right.
     if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
     // GU8: a node with a wrong result does not get round that rule by falling behind.
     if (state.results.differing?.ofResultSince !== undefined) return 0

@@ -78,7 +78,7 @@ const API = 'api'
 const REQUEST_NAMES: Record<UnsignedRequest['t'], string> = {
   confirm: 'the mastership',
   recovered: 'the end of recovery',
-  verified: 'the end of the bar on this node',
+  verified: 'the end of the quarantine of this node',
   switchover: 'the planned switchover',
   masterError: 'an error of the master',
 }

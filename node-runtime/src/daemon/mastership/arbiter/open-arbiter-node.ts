@@ -112,7 +112,7 @@ function logArbiterEvent(log: Log, event: ArbiterEvent): void {
       )
       return
     case 'reseated': {
-      const had = event.emptied ? 'had no stored votes' : 'had an old disk (a snapshot, a backup or a clone)'
+      const had = event.emptied ? 'had no stored votes' : 'had a stale disk (a snapshot, a backup or a clone)'
       const sentence = `this arbiter node ${had}; all other arbiter nodes have sent it their state, and it votes again`
       log.warn({ event: 'arbiter-reseated', promised: event.promised }, sentence)
       return

@@ -17,7 +17,7 @@ export function whyNotUp(state: ArbiterState, isReplaced: boolean, isLinked: (no
       return `this arbiter node has no stored votes, and may not vote until all other arbiter nodes have sent it their state: it waits for ${silent}`
     }
     if (hasLostVotes(state)) {
-      return `this arbiter node has an old disk, and may not vote until all other arbiter nodes have sent it their state: it waits for ${silent}`
+      return `this arbiter node has a stale disk, and may not vote until all other arbiter nodes have sent it their state: it waits for ${silent}`
     }
     return `this arbiter node has just started, and may not vote until a majority, itself included, has answered: it has not heard from ${silent}`
   }

@@ -277,7 +277,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   #warnRefused(request: UnsignedRequest, { code, why }: { readonly code: string; readonly why: string }): void {
     if (request.t === 'recovered')
       this.#warn('recovery-end-refused', code, `the end of recovery was not recorded: ${why}`)
-    if (request.t === 'verified') this.#warn('verified-refused', code, `the bar on this node stays: ${why}`)
+    if (request.t === 'verified') this.#warn('verified-refused', code, `the quarantine of this node stays: ${why}`)
     if (request.t === 'switchover') this.#warn('switchover-refused', code, `${request.why}, but not now: ${why}`)
   }
 

@@ -57,7 +57,7 @@ export function barToCandidacy(state: ElectionState, why: Suspicion['kind']): st
   if (config.noFailover && known.master !== config.node) return 'noFailover is set'
   // RG9: a barred master stays master until another node can take over. For that it may have to claim again, with or without its log.
   const goesOn = why === 'own' || (why === 'lost' && known.master === config.node)
-  if (known.bars.includes(config.node) && !goesOn) return 'this node is barred'
+  if (known.bars.includes(config.node) && !goesOn) return 'this node is quarantined'
   if (log.engineBehind === true && why !== 'own' && !passesLogOn(state, why))
     return 'the engine of this node is not in step with its chain'
   if (log.lacksModule === true && !goesOn) return 'this node lacks the agreed module of the application'

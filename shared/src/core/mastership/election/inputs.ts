@@ -82,7 +82,7 @@ export type ElectionInput =
       readonly claimAfterMs?: number | undefined
     }
   | { readonly kind: 'logStatus'; readonly log: LogStatus }
-  /** RG2: this returning master runs from an old disk. */
+  /** RG2: this returning master runs from a stale disk. */
   | { readonly kind: 'logLost' }
   /** A stall of this length of the event loop or the disk, over or still going (EL2). */
   | { readonly kind: 'stalled'; readonly ms: number }

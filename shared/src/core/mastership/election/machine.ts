@@ -184,7 +184,7 @@ function onLogLost(step: CurrentStep): void {
   if (step.state.role.kind !== 'master') return
   endMastership(step, 'logLost', null)
   setState(step, { log: { ...step.state.log, complete: false } })
-  become(step, { kind: 'follower' }, 'this node runs from an old disk')
+  become(step, { kind: 'follower' }, 'this node runs from a stale disk')
 }
 
 function onStarted(step: CurrentStep, { own, resume, nonceSeed, log }: Input<'started'>): void {

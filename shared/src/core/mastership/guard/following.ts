@@ -89,7 +89,7 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
 
 /**
  * GU3: the master would cut this log below an entry that is known to be held. A held entry may have left the cluster as a vote, and an
- * honest master has all of them, so this master runs from an old disk. This log may be the last copy. If it were cut, the master could hold
+ * honest master has all of them, so this master runs from a stale disk. This log may be the last copy. If it were cut, the master could hold
  * and release a vote that contradicts the lost one.
  *
  * So this node keeps its log, and acknowledges nothing more to that process. If it is in the sync set, the master can hold nothing, and

@@ -1,6 +1,6 @@
 /**
- * RG2: the guard of a returning master. It may run from an old disk, so it reads the log of every other node of its required set before it
- * leads. They may have more for two reasons: entries reach them before this node's fsync, and an old disk lacks held entries.
+ * RG2: the guard of a returning master. It may run from a stale disk, so it reads the log of every other node of its required set before it
+ * leads. They may have more for two reasons: entries reach them before this node's fsync, and a stale disk lacks held entries.
  *
  * This log only grows here. Of two logs that differ, nothing on a disk tells which one was held, so the other one counts as not shown.
  */

@@ -25,7 +25,7 @@ import { runRestart } from '../restart/machine.ts'
 import { resetResults } from '../results/results.ts'
 import { isCurrent, isLeading, tipHeight } from '../state.ts'
 
-/** A grant made this process master. Its log is authoritative from here on (GU3), unless it may come from an old disk (RG2). */
+/** A grant made this process master. Its log is authoritative from here on (GU3), unless it may come from a stale disk (RG2). */
 export function beginLeading(step: CurrentStep, { mastership, syncSet, version }: KnownGrant): void {
   const token = { generation: mastership.generation, epoch: mastership.epoch }
   const required = { token, version, syncSet, pending: [] }

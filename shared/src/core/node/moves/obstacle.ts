@@ -20,7 +20,7 @@ export function findObstacle(state: NodeState, alert: string | null, { now, wall
   if (alert !== null) return `alert ${alert}`
   const refusal = foreseenRefusal(state, wallClock)
   if (refusal !== null) return refusal
-  if (view!.bars.length > 0) return 'a node is barred'
+  if (view!.bars.length > 0) return 'a node is quarantined'
   const stalled = [...peers].find(([, { linkUp, heartbeat }]) => linkUp && heartbeat?.stalled)
   if (stalled !== undefined) return `${stalled[0]} is stalled`
   return now - heights.heightSince > BLOCKS_MISSED * setNow(state).policy.heartbeatBlockMs
@@ -33,7 +33,7 @@ export function foreseenRefusal({ election: { view } }: NodeState, wallClock: Un
   if (view === null) return 'the registry is not known'
   if (view.recovering) return 'the cluster is recovering'
   if (view.pause !== null && wallClock < view.pause.until) return `${view.pause.by} has paused switches`
-  if (view.orders.length > 0) return 'a node is barred'
+  if (view.orders.length > 0) return 'a node is quarantined'
   return view.switchover ? 'a switchover is planned' : null
 }
 

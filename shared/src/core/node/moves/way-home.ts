@@ -9,7 +9,7 @@ export interface HomeView {
   readonly now: Instant
   /** Decides whose slot it is, so the clocks of the masters must agree within half a slot. */
   readonly wallClock: UnixMs
-  /** How long there must be no obstacle before a master goes home. */
+  /** How long there must be no obstacle before a master fails back. */
   readonly afterMs: Ms
   /** Changes of this cluster's master within `homeForgetMs`. */
   readonly switches: number

@@ -1,5 +1,5 @@
 /**
- * RG2, RC3: asks the masters of the other clusters which acts of this one they have seen, since this log may come from an old disk. They
+ * RG2, RC3: asks the masters of the other clusters which acts of this one they have seen, since this log may come from a stale disk. They
  * answer in `seen-acts.ts`.
  */
 

@@ -42,7 +42,7 @@ export function tellActs(step: CurrentStep, from: NodeId, height: number, doubt:
   })
 }
 
-/** Lowest heights first, because the log of an old disk ends there. */
+/** Lowest heights first, because the log of a stale disk ends there. */
 function seenActs(step: CurrentStep, cluster: ClusterId, above: number): SeenActs {
   const { state } = step
   const votes = [...certificates(step, above).flatMap(precommits), ...polkas(state)]

@@ -122,7 +122,7 @@ function countedAcks(state: NodeState): ReadonlyMap<ClusterId, number> {
   return new Map([...(state.recovery?.acks ?? [])].filter(([, height]) => height - 1 <= tipHeight(state)))
 }
 
-/** RC3: a log may come from an old disk, so the other clusters say which acts of this cluster they have seen. */
+/** RC3: a log may come from a stale disk, so the other clusters say which acts of this cluster they have seen. */
 function askForWitnesses(step: CurrentStep): void {
   const { recovery } = step.state
   const { now } = step.context

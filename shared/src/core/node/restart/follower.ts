@@ -25,7 +25,7 @@ export function awaitToken(step: CurrentStep, phase: Restart): Restart {
 }
 
 /**
- * Only a heartbeat that arrives after the stream has begun names a length that covers what an old disk forgot. An earlier one may have waited
+ * Only a heartbeat that arrives after the stream has begun names a length that covers what a stale disk forgot. An earlier one may have waited
  * for the master's disk since before this process started, while the process before it acknowledged further entries.
  */
 export function awaitStream({ state }: CurrentStep, phase: Restart, { from }: { readonly from: NodeId }): Restart {

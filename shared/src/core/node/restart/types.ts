@@ -29,7 +29,7 @@ export type Restart =
       readonly height: Height
       readonly answered: ActAnswers['answered']
     } & Returning)
-  /** The process has led, or has had the whole log of a leading master. It has everything that an old disk forgets. */
+  /** The process has led, or has had the whole log of a leading master. It has everything that a stale disk forgets. */
   | { readonly kind: 'current'; readonly unwitnessed?: { readonly token: Token; readonly tip: number } }
 
 export type RestartInput =

@@ -28,7 +28,7 @@ export interface ResultsState {
   readonly masterResult: { readonly height: Height; readonly result: Hash } | null
   /** This node has another result at `height` than the master of `token`. Null: the last ones were the same. */
   readonly otherThanMaster: { readonly token: Token; readonly height: Height } | null
-  /** RG9: set while this node is barred and has yet to prove that its results match the network's. */
+  /** RG9: set while this node is quarantined and has yet to prove that its results match the network's. */
   readonly verifying: Verifying | null
   /** RG6: when each other cluster was last heard. One that was never heard counts from `leadingSince`. */
   readonly heardAt: ReadonlyMap<ClusterId, Instant>

@@ -2,12 +2,13 @@
 import { language } from './language.ts'
 
 const en = {
-  switchover: 'A standby takes over while the master runs. No request fails, and no node is barred.',
+  switchover: 'A standby takes over while the master runs. No request fails, and no node is quarantined.',
   'cancel-switchover': 'The planned switchover does not take place.',
   pause: 'No other node becomes master, not even if the master fails.',
   resume: 'A standby can take over again.',
-  order: 'The master is replaced as soon as another node can take over, and barred until it is verified or cleared.',
-  evict: 'The node leaves the sync set and is barred until it is cleared. A master is replaced first.',
+  order:
+    'The master is replaced as soon as another node can take over, and quarantined until it is verified or cleared.',
+  evict: 'The node leaves the sync set and is quarantined until it is cleared. A master is replaced first.',
   clear: 'The node can be elected again, even if it has not verified its results.',
 }
 

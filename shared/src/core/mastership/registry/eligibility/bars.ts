@@ -20,14 +20,14 @@ export function verified(state: Founded, input: Input<'verified'>): RegistryStep
   if (wrong !== null) return refuse(state, input, wrong)
   const known = registry.quarantine.find((quarantine) => quarantine.node === who)?.verified ?? null
   if (!registry.bars.includes(who) || known !== null) {
-    const why = known === null ? 'it is not barred' : 'already recorded; only an operator can lift this bar'
+    const why = known === null ? 'it is not quarantined' : 'already recorded; only an operator can lift this quarantine'
     const event = eventOf('verified-repeated', registry, { who, why, evidence })
     return stepOf(state, { send: [accepted(input.from)], events: [event] })
   }
   const kept = keeper(registry, who)
   const next = kept === null ? withoutBar(registry, who) : withVerified(registry, who, height)
   const { write, send } = changed(next)
-  const end = kept === null ? '' : `; the bar stays, because ${kept}`
+  const end = kept === null ? '' : `; the quarantine stays, because ${kept}`
   const about = { who, why: `it has verified the chain up to height ${height}${end}`, evidence }
   const event = eventOf(kept === null ? 'bar-lifted' : 'verified', next, about)
   return stepOf({ ...state, registry: next }, { write: [write], send: [accepted(input.from), send], events: [event] })
@@ -47,7 +47,7 @@ function verifiedRefusal(registry: FoundedRegistry, hearing: Hearing, input: Inp
   return barRefusal(registry, node)
 }
 
-/** Why the bar on this node may not be lifted; null when it may. */
+/** Why the quarantine of this node may not be lifted; null when it may. */
 export function barRefusal(registry: FoundedRegistry, node: NodeId): Refusal | null {
   const active = registry.orders.find((order) => order.node === node)
   return active === undefined
@@ -89,7 +89,7 @@ export function withBar(
   }
 }
 
-/** Why only an operator may lift the bar on this node; null when the node lifts it by verifying the chain. */
+/** Why only an operator may lift the quarantine of this node; null when the node lifts it by verifying the chain. */
 function keeper({ policy, quarantine }: FoundedRegistry, node: NodeId): string | null {
   if (quarantine.some((barred) => barred.node === node && barred.evicted)) return 'the node was evicted'
   return policy.barsEnd === 'operator' ? 'the policy lets only operators lift bars' : null

@@ -17,7 +17,7 @@ export function electionRefusal(
   const { node } = registered
   if (registered.revoked === true) return refusal('CERTIFICATE_REVOKED', `the key of ${node} is revoked`)
   if (wallClock >= registered.expiresAt) return refusal('CERTIFICATE_EXPIRED', `the certificate of ${node} has expired`)
-  if (bars.includes(node)) return refusal('NOT_ELECTABLE', `${node} is barred`)
+  if (bars.includes(node)) return refusal('NOT_ELECTABLE', `${node} is quarantined`)
   if (registered.noFailover && node !== registry.master) {
     return refusal('NOT_ELECTABLE', `${node} has noFailover set`)
   }

@@ -1,4 +1,4 @@
-/** RG9: orders to replace a master. The next grant to another node ends the order; the bar on the old master stays. */
+/** RG9: orders to replace a master. The next grant to another node ends the order; the quarantine of the old master stays. */
 import type { NodeId, UnixMs, Version } from '../../../../base/ids.ts'
 import { LIMITS } from '../../../../base/limits.ts'
 import type { OrderView } from '../../../../formats/registry-view.ts'

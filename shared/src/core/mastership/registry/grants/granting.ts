@@ -43,7 +43,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
     const event = eventOf('grant-repeated', registry, { who, why: 'this claim already holds the epoch', evidence })
     return stepOf(state, { send: [accepted(input.from)], events: [event] })
   }
-  // SP1: the new master removes the old one when that lets it vote. One that is barred could not take over again.
+  // SP1: the new master removes the old one when that lets it vote. One that is quarantined could not take over again.
   const keepsMaster = wantsToKeep(state, input.claim, context) && !registry.bars.includes(registry.master)
   const heirs = registry.syncSet.filter((node) => node !== who && (keepsMaster || node !== registry.master))
   const syncSet = verdict.recovering ? [who] : [who, ...heirs]

@@ -11,7 +11,7 @@ export function brokenActiveOrders(registry: FoundedRegistry): readonly string[]
     if (node !== master && registry.restore === null && registry.frozen === null)
       broken.push('RG9: an order is active against a node that is not the master')
     if (cause === 'operator' && !bars.includes(node))
-      broken.push('RG9: an operator’s order is active against a node that is not barred')
+      broken.push('RG9: an operator’s order is active against a node that is not quarantined')
     if (!ordersSeen.includes(id)) broken.push('RG9: the id of a recorded order was not remembered')
   }
   if (quarantine.some(({ node }) => !bars.includes(node))) broken.push('RG9: a reason without its bar')

@@ -93,7 +93,7 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     if (registry.bars.includes(node))
       return { ruling: 'change', registry: withoutBar(cleared ?? registry, node), event: 'bar-lifted' }
     return cleared === null
-      ? { ruling: 'repeat', why: `${node} is not barred, and has no errors to forget` }
+      ? { ruling: 'repeat', why: `${node} is not quarantined, and has no errors to forget` }
       : change(cleared, 'errors-cleared', {})
   },
   pause: ({ registry }, { until }, { by, why }, { wallClock }) => {

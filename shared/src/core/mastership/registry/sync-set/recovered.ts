@@ -37,7 +37,7 @@ function described(by: RecoveredBy): string {
   if (by.kind === 'height') return `the chain has passed height ${by.height}`
   if (by.missing === undefined) return `it has the log of ${by.from}`
   const without = `it goes on with the log of ${by.from}, without that of ${by.missing.join(', ')}`
-  return `the chain stalled, so ${without}. If that log is from an old disk, the member may contradict a vote: check whether a disk was put back`
+  return `the chain stalled, so ${without}. If that log is from a stale disk, the member may contradict a vote: check whether a disk was put back`
 }
 
 function recoveredRefusal(registry: FoundedRegistry, who: string, token: Token, by: RecoveredBy): Refusal | null {

@@ -33,7 +33,7 @@ export function judgeReshape(registry: FoundedRegistry, reshape: Reshape): Resha
   for (const node of reshape.syncSet) {
     if (!registry.nodes.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
     if (isKeptOut(registry, node, registry.policy.durability === 'required') && !registry.syncSet.includes(node)) {
-      return refuse('NOT_ELECTABLE', `${node} is barred`)
+      return refuse('NOT_ELECTABLE', `${node} is quarantined`)
     }
   }
   return { kind: 'apply' }
