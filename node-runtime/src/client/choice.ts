@@ -82,8 +82,8 @@ export class Choice {
 
   /** Null when every node is avoided. */
   notAvoided(): Endpoint | null {
-    for (const endpoint of this.#endpoints.values()) endpoint.silence.askIfBack()
     const chosen = (this.#route === 'masters' ? this.#master() : null) ?? this.#node()
+    for (const endpoint of this.#endpoints.values()) endpoint.silence.askIfBack()
     for (const { silence } of this.#endpoints.values()) if (silence.isLost) chosen?.silence.standsInFor(silence)
     return chosen
   }

@@ -15,7 +15,7 @@ import { REPEATS_MAX, SharedAddress } from './shared-address.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
 import { transport } from './transport.ts'
-import { originFailure, TurnedAway, turnedAwayBy } from './turned-away.ts'
+import { isTurnedAway, originFailure, TurnedAway, turnedAwayBy } from './turned-away.ts'
 import { after, onAbort, TIMER_MAX_MS, unlessAborted } from './waiting.ts'
 
 const NO_NODE = ', not as a node does: another program or a proxy has its port'
@@ -137,7 +137,12 @@ export class Endpoint {
   async request(request: EndpointRequest): Promise<unknown> {
     const { withinMs = Number.POSITIVE_INFINITY, signal } = request
     const endsAt = performance.now() + withinMs
-    const unwatch = request.onTrouble === undefined ? null : this.silence.watch(request.onTrouble)
+    const onTrouble = () => {
+      request.onTrouble?.()
+      this.#places.rebalance()
+    }
+    // Where places are shared, any request to a silent node keeps others waiting.
+    const unwatch = request.onTrouble !== undefined || this.#places.areShared ? this.silence.watch(onTrouble) : null
     this.#openCalls += 1
     const taker: Taker = { node: this.silence }
     try {
@@ -196,7 +201,8 @@ export class Endpoint {
 
   /** Prepares this node to take the calls of that one. */
   keepReady(inUse: Endpoint): void {
-    if (this.#origin.startsWith('https:')) this.#ready.keep(inUse.#openCalls, performance.now())
+    if (this.#origin.startsWith('https:') && !this.#places.areShared)
+      this.#ready.keep(inUse.#openCalls, performance.now())
   }
 
   #single(): Connections {
@@ -220,7 +226,13 @@ export class Endpoint {
 
   async #probe(): Promise<'well' | 'cut-off'> {
     if (this.#prober === null) throw this.#unreachable('it takes no probes')
-    const { status, text } = await this.#exchange(this.#prober, { method: 'GET', path: PROBE_PATH })
+    const { status, text } = await this.#exchange(this.#prober, { method: 'GET', path: PROBE_PATH }).catch(
+      (error: unknown) => {
+        // API38: this says nothing against the node.
+        if (isTurnedAway(error)) return { status: 200, text: '' }
+        throw error
+      },
+    )
     const said = jsonIn(text) as { readonly cutOff?: unknown } | null
     const isProxyWithoutNode = said === null && status >= 500
     return isProxyWithoutNode || said?.cutOff === true ? 'cut-off' : 'well'
@@ -310,15 +322,11 @@ export class Endpoint {
 
   #unreachable(why: string, cause?: unknown, remedy = tlsFailure(cause)?.remedy): BatonError {
     const isStopped = cause instanceof TurnedAway
-    return new BatonError(
-      'UNREACHABLE',
-      `${isStopped ? 'the request did not reach' : 'no answer from'} ${this.url}: ${why}`,
-      {
-        remedy: (isStopped ? cause.remedy : remedy) ?? 'check that the node runs, and that --url is its API address',
-        details: { url: this.url },
-        cause,
-      },
-    )
+    return new BatonError('UNREACHABLE', `no answer from ${this.url}: ${why}`, {
+      remedy: (isStopped ? cause.remedy : remedy) ?? 'check that the node runs, and that --url is its API address',
+      details: { url: this.url },
+      cause,
+    })
   }
 }
 

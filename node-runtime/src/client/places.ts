@@ -15,8 +15,12 @@ export class Places {
   /** By node, oldest first. */
   readonly #waiting = new Map<SilenceWatch, Map<Taker, () => void>>()
 
+  /** By all nodes. */
+  readonly areShared: boolean
+
   /** @param count 0: no limit */
-  constructor(count: number) {
+  constructor(count: number, areShared = false) {
+    this.areShared = areShared
     this.#count = count || Number.POSITIVE_INFINITY
   }
 
@@ -27,20 +31,27 @@ export class Places {
     return true
   }
 
-  /** Calls `granted` when the taker has a place. A request that waits at a node in a worse condition gives up its own. */
+  /** Calls `granted` when the taker has a place. */
   queue(taker: Taker, granted: () => void): void {
     const queue = this.#waiting.get(taker.node) ?? new Map()
     this.#waiting.set(taker.node, queue.set(taker, granted))
-    const worse = [...this.#holders].find(({ node, evict }) => evict && rankOf(node) > rankOf(taker.node))
-    worse?.evict?.()
+    this.rebalance()
+  }
+
+  /** Ends one request at a node that is in a worse condition than that of a waiting request. */
+  rebalance(): void {
+    const [best] = (this.areShared && this.#best()) || []
+    const worse = best && [...this.#holders].find(({ node, evict }) => evict && rankOf(node) > rankOf(best))
+    const evict = worse?.evict
     delete worse?.evict
+    evict?.()
   }
 
   /** Also for a taker that still waits. Its place goes to the node in the best condition. */
   leave(taker: Taker): void {
     this.#waiting.get(taker.node)?.delete(taker)
     if (!this.#holders.delete(taker)) return
-    const [best] = [...this.#waiting].filter(([, queue]) => queue.size > 0).sort(([a], [b]) => rankOf(a) - rankOf(b))
+    const best = this.#best()
     if (best === undefined) return
     const [node, queue] = best
     const [next, granted] = queue.entries().next().value!
@@ -50,6 +61,10 @@ export class Places {
     this.#waiting.set(node, queue)
     this.#holders.add(next)
     granted()
+  }
+
+  #best() {
+    return [...this.#waiting].filter(([, queue]) => queue.size > 0).sort(([a], [b]) => rankOf(a) - rankOf(b))[0]
   }
 }
 

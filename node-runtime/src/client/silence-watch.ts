@@ -23,6 +23,15 @@ export type Condition = 'well' | 'late' | 'cut-off' | 'silent'
 /** Resolves when the node has answered in any way, and settles within a time limit. */
 export type Probe = () => Promise<'well' | 'cut-off'>
 
+export interface NodeMemory {
+  isSilent: boolean
+  probedAt: number
+}
+
+export function newMemory(): NodeMemory {
+  return { isSilent: false, probedAt: Number.NEGATIVE_INFINITY }
+}
+
 export class SilenceWatch {
   readonly #probe: Probe
   /** A client should not be slower to leave a master than its standby is. */
@@ -42,16 +51,15 @@ export class SilenceWatch {
   /** Probes answered since the last answer to a call. Each doubles the wait for the next, so that a stalled chain is not flooded. */
   #answeredProbes = 0
   #isProbing = false
-  #probedAt = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | null = null
 
-  readonly #memory: { isSilent: boolean }
+  readonly #memory: NodeMemory
 
   /**
    * @param suspectAfterMs the shortest of the network, if it is known
    * @param memory shared with other clients. A node that they found silent is avoided until it answers a probe
    */
-  constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY, memory = { isSilent: false }) {
+  constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY, memory = newMemory()) {
     this.#memory = memory
     if (memory.isSilent) this.#condition = 'silent'
     this.#suspectAfterMs = suspectAfterMs
@@ -114,21 +122,21 @@ export class SilenceWatch {
   /** A write waits for its block, so its time says little about the way, and would make the client slower to leave a master than its standby is. */
   #measureWay(): void {
     const couldFall = this.#within(PROBE_MS, this.#fastestMs, 4) > this.#within(PROBE_MS, 0, 4)
-    if (couldFall && performance.now() - this.#probedAt >= PROBE_AGAIN.mostMs) this.#sendProbe(true)
+    if (couldFall && performance.now() - this.#memory.probedAt >= PROBE_AGAIN.mostMs) this.#sendProbe(true)
   }
 
   /** A call has failed in a way in which it may not fail at another node. */
   failed(): void {
     if (!this.#hasFailed) this.#failures += 1
     this.#hasFailed = true
-    this.#probedAt = performance.now()
+    this.#memory.probedAt = performance.now()
   }
 
   /** Asks a node that is avoided whether it is back. No call goes there, so nothing else would tell. */
   askIfBack(): void {
     if (!this.isAvoided) return
     const pauseMs = pauseAfter(Math.max(1, this.#failures), PROBE_AGAIN)
-    if (performance.now() - this.#probedAt >= pauseMs) this.#sendProbe()
+    if (performance.now() - this.#memory.probedAt >= pauseMs) this.#sendProbe()
   }
 
   #look(): void {
@@ -160,7 +168,7 @@ export class SilenceWatch {
     if (this.#isProbing) return
     this.#isProbing = true
     const sentAt = performance.now()
-    this.#probedAt = sentAt
+    this.#memory.probedAt = sentAt
     const answered = (condition: Condition) => {
       if (this.#fastestMs !== null) this.#fastestMs = Math.min(this.#fastestMs, performance.now() - sentAt)
       // Unless a call has become late since, the answer must neither end a failure nor delay the next probe.

@@ -71,7 +71,9 @@ export async function tellAmounts(
 /** The amounts in the answer to a query, or in a transaction with its `effects`. */
 export function amountsIn(kind: string, key: string, value: unknown): readonly Payment[] {
   if (kind === 'balance') return [{ kind, amount: value, asset: key.slice(key.indexOf('/') + 1) }]
-  const { limit, issued, action, actions, effects, transaction } = Object(value)
+  const { limit, issued, action, actions, effects, transaction, holdings } = Object(value)
+  if (kind === 'holdings')
+    return [holdings].flat().map((one) => ({ kind: 'balance', amount: one?.balance, asset: one?.asset }))
   if (kind === 'asset')
     return Object.entries({ limit, issued }).map(([name, amount]) => ({ kind: name, amount, asset: key }))
   if (kind === 'transaction') return effects?.length > 0 ? [effects].flat() : amountsIn('reference', key, transaction)

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { toBase64Url } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, NodeId, UnixMs } from '@baton/shared/base/ids'
@@ -10,6 +10,7 @@ import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { clusterOf } from '@baton/shared/formats/genesis/schema'
 import { commandContext } from '../../client/command-context.ts'
 import { makeJoinToken } from '../../operator/network/join-token.ts'
+import { whyNotWritable } from '../../platform/files/writable.ts'
 import { writeNewFile } from '../../platform/files/write-files.ts'
 import { print, printJson } from '../../platform/program/command-io.ts'
 import { shellWord } from '../../platform/text/shell-word.ts'
@@ -35,6 +36,8 @@ export async function nodeReplace(name: string, options: ReplaceOptions): Promis
   checkReason(options.reason)
   if (existsSync(out))
     throw new BatonError('CONFIG_INVALID', `${out} exists already`, { remedy: 'name a new file with --out' })
+  const why = whyNotWritable(dirname(resolve(out)))
+  if (why !== null) throw new BatonError('STORAGE_FAILED', `${out} cannot be written, so nothing was changed: ${why}`)
   const genesis = loadGenesis(options.genesis)
   const hasArbiterNodes = clusterOf(await ownersOf(genesis, options.ownerChanges), cluster)?.arbiter !== undefined
   const replaced = await (hasArbiterNodes
@@ -54,6 +57,8 @@ async function replaceListed(
   node: NodeId,
   options: ReplaceOptions,
 ): Promise<Replaced | null> {
+  if ((options.config ?? options.daemon ?? options.url) !== undefined)
+    throw new BatonError('BAD_REQUEST', `--config, --daemon and --url are for arbiter nodes, and ${cluster} has none`)
   const authorityUrl = options.authorityUrl ?? (process.env.BATON_AUTHORITY_URL || commandContext().authorityUrl)
   if (authorityUrl === undefined)
     throw new BatonError('BAD_REQUEST', 'give the address of the control plane with --authority-url')

@@ -17,6 +17,10 @@ export async function join(argument: string | undefined, options: Options['join'
   const { data, host, basePort, json, tokenFile: _, ...rest } = options
   const token = await joinTokenFrom(argument, options)
   const ticket = ticketIn(token)
+  if (ticket !== null && (options.node ?? options.site) !== undefined)
+    throw new BatonError('BAD_REQUEST', 'a ticket names the node, its site and its ports', {
+      remedy: 'leave out --node and --site',
+    })
   if (ticket !== null) return takePlace(ticket, options)
   const joined = await joinNetwork({ ...rest, token, folder: data, addresses: joinAddresses(host, basePort) })
   const warning = namesWarning(joined.cluster, joined.namesUsed)

@@ -2,6 +2,7 @@
 
 import { messageOf } from '@baton/shared/base/errors'
 import type { Transport } from '../connections.ts'
+import { type NodeMemory, newMemory } from '../silence-watch.ts'
 import { TurnedAway } from '../turned-away.ts'
 
 /** Browsers have six connections to an origin, and a Worker six requests that await their headers. One more is for a probe, and one for a stream. */
@@ -10,7 +11,7 @@ const NODES_MAX = 1_000
 const { userAgent, locks } = globalThis.navigator ?? {}
 const isWorker = userAgent === 'Cloudflare-Workers'
 /** Plain data, because a Worker shares no promise or timer between its requests. */
-const memories = new Map<string, { isSilent: boolean }>()
+const memories = new Map<string, NodeMemory>()
 
 export const transport: Transport = {
   // A Worker has 128 MB in all.
@@ -20,7 +21,7 @@ export const transport: Transport = {
   takesCertificates: false,
   memoryOf(url) {
     if (memories.size >= NODES_MAX) memories.clear()
-    return memories.get(url) ?? memories.set(url, { isSilent: false }).get(url)!
+    return memories.get(url) ?? memories.set(url, newMemory()).get(url)!
   },
   // All tabs share the connections, and also this lock.
   ...(!isWorker && locks && { keepStream }),

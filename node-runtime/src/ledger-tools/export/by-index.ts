@@ -19,7 +19,8 @@ export async function byIndex(client: BatonClient, search: Search, from: number,
         if (error instanceof BatonError) return null
         throw error
       })
-    if (page === null || found.push(...page.transactions) > FOUND_MAX) return null
+    // An index that begins later lacks the effects of approvals whose proposals came before.
+    if (page?.first !== 1 || found.push(...page.transactions) > FOUND_MAX) return null
     // A node must not repeat a page for ever.
     if (page.next !== null && !isNewestFirst([placeIn(before), placeIn(page.next)])) return null
     before = page.next

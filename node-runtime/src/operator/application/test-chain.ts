@@ -20,6 +20,7 @@ import { decodeSigned, encodeTransaction } from '@baton/shared/core/chain/codec/
 import { BlockState, storedState } from '@baton/shared/core/chain/execution/block-state'
 import { type Run, runTransaction } from '@baton/shared/core/chain/execution/execute-transaction'
 import { countVotes, KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
+import { listedIn } from '@baton/shared/core/chain/state/key-order'
 import type { Call, OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { effectsOf, eventsIn } from '@baton/shared/core/chain/transactions/effects'
 import type { AnyTransaction, Receipt, SignedTransaction } from '@baton/shared/core/chain/types'
@@ -151,7 +152,11 @@ class MemoryChain {
   }
 
   query(path: string): unknown {
-    const view = { ...storedState(this.#reader, this.#chain), executed: (id: Hash) => this.#executed.get(id) ?? null }
+    const view = {
+      ...storedState(this.#reader, this.#chain),
+      executed: (id: Hash) => this.#executed.get(id) ?? null,
+      listed: listedIn.bind(null, this.#state),
+    }
     const [one, other] = [this.instances[0], this.instances[2]()].map((application) => {
       const outcome = application.query(path, view)
       if (!outcome.ok) throw new Error(`${outcome.code}: ${outcome.why}`)

@@ -24,7 +24,7 @@ const schema = z.object({
   host: z.string(),
   files: z.array(
     z.object({
-      path: z.string().regex(/^\w[\w.-]*(\/\w[\w.-]*)*$/),
+      path: z.string().regex(/^\.?\w[\w.-]*(\/\.?\w[\w.-]*)*$/),
       content: z.string(),
       secret: z.boolean().exactOptional(),
       folderMode: z.int().exactOptional(),
@@ -39,7 +39,7 @@ export type HostTicket = z.output<typeof schema>
 
 /** @throws BatonError BAD_REQUEST */
 export function ticketText(ticket: HostTicket): string {
-  const text = PREFIX + gzipSync(JSON.stringify(ticket)).toString('base64url')
+  const text = PREFIX + gzipSync(JSON.stringify(schema.parse(ticket))).toString('base64url')
   if (text.length < READ_LIMITS.textFileBytes) return text
   throw new BatonError('BAD_REQUEST', 'the files of the engine are too large for a ticket: nothing was changed', {
     remedy:

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { fromUtf8 } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import { LISTS } from '@baton/shared/core/ledger/built-in/lists'
 import { verifyProofFile } from '../../../client/anchor.ts'
 import { PROOF_FILE_START } from '../../../client/proof-file.ts'
 import { print, printJson } from '../../../platform/program/command-io.ts'
@@ -21,6 +22,9 @@ export const PROOF: Verifiable = {
       ...('query' in subject || 'history' in subject ? ['what later blocks have changed'] : []),
       ...('query' in subject && trust.application
         ? ['whether the module of --application was in force at that height']
+        : []),
+      ...('query' in subject && LISTS.some((list) => subject.query.split(/[;/]/)[0] === list)
+        ? ['whether the list is complete: the author could have left an entry out']
         : []),
       ...laterChangesLine(options),
     ]

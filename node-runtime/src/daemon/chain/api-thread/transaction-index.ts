@@ -172,7 +172,8 @@ export class TransactionIndex {
   excludes(search: Search, height: Height): boolean {
     if (this.#open === null || !this.#open.isOfThisChain) return false
     const { file, indexed } = this.#open
-    if (height < indexed.first || height > indexed.height) return false
+    // An index that begins later lacks the effects of approvals whose proposals came before.
+    if (indexed.first > 1 || height > indexed.height) return false
     const start = numberOf({ height, index: 0 })
     try {
       for (let before = numberOf({ height: (height + 1) as Height, index: 0 }); before > start;) {

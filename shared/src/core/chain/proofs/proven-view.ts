@@ -7,7 +7,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import type { Application, QueryOutcome, QueryView } from '../application.ts'
 import { CREATOR_PREFIX, readCreator } from '../execution/earlier-records.ts'
 import { VOTES_KEY, votesIn } from '../execution/rules-votes.ts'
-import { compareKeys } from '../state/key-order.ts'
+import { listedIn } from '../state/key-order.ts'
 import { minterKey } from '../state/ledger-keys.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 
@@ -89,12 +89,7 @@ function provenView({ entries, executed, owners }: ProvenFacts, stop: (lack: Rer
       return lacking('the version of the ledger rules')
     },
     get: (key) => (key.startsWith(SYSTEM_PREFIX) ? null : entry(key)),
-    listed: (prefix, after, limit) =>
-      [...entries]
-        .flatMap(([key, value]) => (value !== null && key.startsWith(prefix) ? [[key, value] as const] : []))
-        .filter(([key]) => after === null || compareKeys(key, after) > 0)
-        .sort(([a], [b]) => compareKeys(a, b))
-        .slice(0, limit),
+    listed: (...asked) => listedIn(entries, ...asked),
     creator: (record) => readCreator(record, chainEntry),
     mintsFor(key) {
       // Before version 2, a key without an entry has neither replaced a minter nor been replaced (LE13).

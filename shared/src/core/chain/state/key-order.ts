@@ -14,3 +14,17 @@ export function endOfPrefix(prefix: string): string {
   const next = characters[at]!.codePointAt(0)! + 1
   return characters.slice(0, at).join('') + String.fromCodePoint(next === 0xd800 ? 0xe000 : next)
 }
+
+/** `QueryView.listed` for entries in memory. Null is an absent entry. */
+export function listedIn(
+  entries: ReadonlyMap<string, Uint8Array | null>,
+  prefix: string,
+  after: string | null,
+  limit: number,
+) {
+  return [...entries]
+    .flatMap(([key, value]) => (value !== null && key.startsWith(prefix) ? [[key, value] as const] : []))
+    .filter(([key]) => after === null || compareKeys(key, after) > 0)
+    .sort(([a], [b]) => compareKeys(a, b))
+    .slice(0, limit)
+}

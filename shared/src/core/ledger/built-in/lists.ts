@@ -42,6 +42,7 @@ export function listPath(list: List, of: string, { after = null, limit }: ListOp
 export function queryList(kind: string, of: string, view: QueryView): QueryOutcome | null {
   const [, list, digits = LIMITS.listedEntries, encoded] = KIND.exec(kind) ?? []
   if (list === undefined) return null
+  if (view.listed === undefined) return refusal('the application gives the ledger a view that cannot list')
   const limit = Number(digits)
   if (limit < 1 || limit > LIMITS.listedEntries) return refusal(`limit must be from 1 to ${LIMITS.listedEntries}`)
   const after = encoded === undefined ? null : decoded(encoded)

@@ -145,6 +145,8 @@ export class Sightings {
   }
 
   #outageMs(registry: FoundedRegistry, hearing: Hearing, to: NodeId, kind: string): number | null {
+    // A restarted master has reported again before its claim, so its last sign of life says nothing.
+    if (kind === 'own') return null
     const now = this.#clock.now()
     const heard = masterLastHeard(registry, hearing)
     // If the claimant has not reported either, it was the control plane that heard nothing.

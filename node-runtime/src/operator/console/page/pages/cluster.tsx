@@ -68,8 +68,8 @@ function OneCluster({ seen, facts }: Shown) {
   return (
     <>
       {failure.value === null && <Votings clusters={[facts]} />}
-      {failure.value === null && <Takeovers clusters={[facts]} />}
       {failure.value === null && <Readiness seen={seen} facts={facts} />}
+      {failure.value === null && <Takeovers clusters={[facts]} />}
       <InEffect clusters={[facts]} />
       <Card title={texts.nodes}>
         <Table

@@ -24,8 +24,8 @@ export function Now({ seen }: { seen: Overview }) {
   const others = found.problems.slice(1).filter(({ code, repeats }) => !repeats && code !== 'chain-stands')
   return (
     <>
-      {failure.value === null && <Takeovers clusters={seen.clusters} />}
       {failure.value === null && <Headline seen={seen} found={found} />}
+      {failure.value === null && <Takeovers clusters={seen.clusters} />}
       {failure.value === null && <Votings clusters={seen.clusters} />}
       {failure.value === null && found.validator === undefined && <Figures seen={seen} found={found} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
@@ -103,15 +103,11 @@ function Remedy({ of, further = [] }: { of: Problem; further?: readonly Problem[
   const isCommand = (line: string) => steps.some((step) => step.kind === 'run' && step.command === line)
   return (
     <>
+      {detail && <Said text={`(${detail}) `} />}
       {first}
       {more.map((line) => (
         <small key={line}>{isCommand(line) ? <code>{line}</code> : line}</small>
       ))}
-      {detail && (
-        <small>
-          <Said text={detail} />
-        </small>
-      )}
     </>
   )
 }

@@ -96,7 +96,8 @@ export function Data({ of }: { of: object }) {
 
 export function Refused({ refusal }: { refusal: Refusal | null | undefined }) {
   if (!refusal) return null
-  const remedy = refusal.retryAfterMs ? t().shell.retryIn(span(refusal.retryAfterMs)) : refusal.remedy
+  const retryAfterMs = refusal.retryAfterMs ?? refusal.details?.retryAfterMs
+  const remedy = retryAfterMs ? t().shell.retryIn(span(retryAfterMs)) : refusal.remedy
   return (
     <p role="alert">
       <Mark tone="bad">

@@ -106,7 +106,7 @@ export function OperationDialog({
             ) : (
               <Mark tone="good">{texts.done}</Mark>
             )}
-            <ul class="lines">
+            <ul class="lines" hidden={plan.done && asked !== undefined}>
               {plan.events.map(({ event, who, why }) => (
                 <li key={event}>
                   <code>{event}</code> <Said text={`${who}: ${why}`} />

@@ -26,7 +26,7 @@ export interface Refusal {
   readonly message: string
   readonly remedy?: string
   readonly retryAfterMs?: number
-  readonly details?: { readonly state?: string }
+  readonly details?: { readonly state?: string; readonly retryAfterMs?: number }
 }
 
 export type Answer<Value> =
