@@ -11,6 +11,7 @@ import { type Checked, ProofCard } from '../parts/proof-card.tsx'
 import { queryOf, useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
 import { number, t, time } from '../text/language.ts'
+import { transactionTexts } from '../text/transaction.ts'
 
 type Proven = ProvenTransaction & { readonly effects: readonly object[] }
 /** What a node says, without proof. */
@@ -19,7 +20,7 @@ type Told = Pick<Proven, 'height' | 'index' | 'transaction' | 'receipt'> & {
 }
 
 export function Page() {
-  const { transaction: texts } = t()
+  const texts = transactionTexts()
   const id = route.value.parameters.get('id') ?? ''
   return (
     <>
@@ -38,7 +39,7 @@ export function Page() {
 }
 
 function Lookup({ id }: { id: Hash }) {
-  const { transaction: texts } = t()
+  const texts = transactionTexts()
   const { value, refusal } = useReading<Told>(`transactions/${id}`)
   if (value) return <Decided id={id} told={value} />
   if (refusal?.error !== 'NOT_FOUND') return <Awaited refusal={refusal} />
@@ -48,7 +49,7 @@ function Lookup({ id }: { id: Hash }) {
 
 /** 64 hex digits can also be the key of a record. */
 function Unknown({ id }: { id: Hash }) {
-  const { transaction: texts, ledger } = t()
+  const [texts, { ledger }] = [transactionTexts(), t()]
   const { value, refusal } = useReading<{ value: object | null }>(queryOf(`record/${id}`))
   if (value?.value) location.replace(href('ledger', { q: id }))
   if (value?.value || !(value ?? refusal)) return <Awaited />
@@ -63,7 +64,7 @@ function Unknown({ id }: { id: Hash }) {
 }
 
 function Decided({ id, told }: { id: Hash; told: Told }) {
-  const { transaction: texts, ledger, words } = t()
+  const [texts, { ledger, words }] = [transactionTexts(), t()]
   const [checked, setChecked] = useState<Checked | null>(null)
   const summary = useReading<{ blocks: readonly BlockSummary[] }>(`blocks/summaries?to=${told.height}&limit=1`)
   // The readable fields of an answer are not covered by its proof. So after a check, only what was decoded from proven bytes is shown.

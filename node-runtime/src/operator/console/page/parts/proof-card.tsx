@@ -4,7 +4,8 @@ import type { MastersAnswer } from '../../../../api/node-service.ts'
 import type { Subject } from '../../../../client/proof-file.ts'
 import type { Proven } from '../proof/check.ts'
 import { ask } from '../state/session.ts'
-import { number, t, time } from '../text/language.ts'
+import { number, time } from '../text/language.ts'
+import { transactionTexts } from '../text/transaction.ts'
 import { Card, Form, Said, Verdict } from './elements.tsx'
 import { saveText } from './save.ts'
 
@@ -22,7 +23,7 @@ interface ProofProps {
 }
 
 export function ProofCard({ subject, checked, setChecked, says }: ProofProps) {
-  const { transaction: texts } = t()
+  const texts = transactionTexts()
   const file = useRef<HTMLInputElement>(null)
   const [busy, setBusy] = useState(false)
   async function submit() {
@@ -81,7 +82,7 @@ async function check(subject: Subject, own: File | undefined): Promise<Checked> 
 
 /** The code that verifies, and what it begins with. @param own the user's genesis; default: that of the server */
 export async function fetchChecker(own: File | undefined) {
-  if (own && own.size > GENESIS_BYTES_MAX) throw new Error(t().transaction.tooLarge)
+  if (own && own.size > GENESIS_BYTES_MAX) throw new Error(transactionTexts().tooLarge)
   const [checker, genesis, { notices = [], continuations = [] }] = await Promise.all([
     import('../proof/check.ts'),
     own?.text() ?? needed('genesis').then((value) => JSON.stringify(value)),
