@@ -6,6 +6,8 @@ import type { ProbeResult } from '@baton/shared/wire/peer-links'
 import { lookup } from '../../../platform/program/name-lookups.ts'
 import { parseAddress } from '../../../platform/sockets/address.ts'
 
+const LOOKUP_MS = 2_000
+
 /**
  * The kernel closes the links of a killed process a little before its listening socket. A connection made in between succeeds and is reset at once.
  * So a connection counts as open only when it has lasted this long; otherwise it is tried again.
@@ -36,9 +38,11 @@ export function knockAt(address: string, timeoutMs: number): Promise<KnockResult
   if (target === null) return Promise.resolve('unknown')
   const { promise, resolve } = Promise.withResolvers<KnockResult>()
   const socket = connect({ host: target.host, port: target.port, lookup })
-  let timer: NodeJS.Timeout | undefined
+  // A resolver that does not answer says nothing about the host.
+  let timer = setTimeout(resolve, LOOKUP_MS, 'unknown')
   // After a stall of this process, an answer that has arrived meanwhile is read first.
   socket.once('connectionAttempt', () => {
+    clearTimeout(timer)
     timer = setTimeout(() => setImmediate(resolve, 'silent'), timeoutMs)
   })
   socket.once('connect', () => resolve('answered'))

@@ -1,10 +1,11 @@
 /** Verifies the series of changes from genesis in this browser. Until then, the page shows what a node says. */
+
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { useRef, useState } from 'preact/hooks'
 import { Card, Form, Said, Verdict } from '../parts/elements.tsx'
 import { fetchChecker } from '../parts/proof-card.tsx'
 import { ask } from '../state/session.ts'
-import { t } from '../text/language.ts'
+import { transactionTexts } from '../text/transaction.ts'
 import { texts } from './texts.ts'
 
 export type Verified =
@@ -18,7 +19,7 @@ interface Props {
 }
 
 export function Verification({ verified, isCurrent, setVerified }: Props) {
-  const [text, { transaction }] = [texts(), t()]
+  const [text, transaction] = [texts(), transactionTexts()]
   const file = useRef<HTMLInputElement>(null)
   const [busy, setBusy] = useState(false)
   async function submit() {
