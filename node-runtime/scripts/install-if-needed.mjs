@@ -96,8 +96,9 @@ function install(root) {
   linkNode(root)
   const still = whyInstall(root)
   if (still !== null) fail(`\`npm ci\` finished, but ${still}`, CHECK_REGISTRY)
-  // The wrangler that runs this script is not the one of the project, and may be too old for its Worker.
-  if (process.argv[2] === '--for-wrangler') fail('the project is installed now', 'give the same command again')
+  // Under such a Node, npx has taken a wrangler that is too old for this Worker.
+  if (process.argv[2] === '--for-wrangler' && Number.parseInt(process.versions.node, 10) < 22)
+    fail('the project is installed now', 'give the same command again')
 }
 
 function runNpm(root, node, ...words) {

@@ -36,7 +36,7 @@ export interface Transport {
   /** If the platform limits the requests to all nodes together. */
   readonly connectionsInAll?: number
   /** Where clients that live for one request keep whether a node is silent. */
-  memoryOf?(url: string): { isSilent: boolean; probedAt: number }
+  memoryOf?(url: string): { silentAt: number | null; probedAt: number }
   /** If the platform lets few streams stay open: null when this one may not, or else what gives its place back. */
   keepStream?(url: string): Promise<(() => void) | null>
   /** For each request. */

@@ -83,6 +83,7 @@ export class Endpoint {
   readonly #trust: { readonly tls: ClientTls; readonly nodes: NodeTrust | undefined }
   readonly #ready = new ReadyConnections(() => this.#exchange(this.#pool, { method: 'GET', path: PROBE_PATH }))
   #openCalls = 0
+  #probeAnewAt = 0
   /** Each serves one stream or probe. Null after `close`. */
   #singles: Set<Connections> | null = new Set()
   readonly #places: Places
@@ -239,6 +240,9 @@ export class Endpoint {
   }
 
   async #probeAnew(): Promise<void> {
+    // API37: these probes have no place.
+    if (this.#places.areShared && performance.now() < this.#probeAnewAt) return
+    this.#probeAnewAt = performance.now() + CONNECT_MS
     const connection = this.#single()
     await this.#exchange(connection, { method: 'GET', path: PROBE_PATH }, CONNECT_MS).catch(() => undefined)
     this.#singles?.delete(connection)

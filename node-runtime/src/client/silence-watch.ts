@@ -15,6 +15,8 @@ const PROBE_MS = { least: 250, unknown: 1_000, most: 2_000 }
 const PROBE_LOOKS = 8
 /** The time between two probes of a node that is avoided, or keeps its calls for long. It doubles while a node fails whenever it is back. */
 const PROBE_AGAIN = { firstMs: 500, mostMs: 4_000 }
+/** A client that lives for one call may be closed before its probe is answered, so what it was told of a node must expire. */
+const REMEMBERED_MS = 10_000
 /** The weight of one answer in the usual time. */
 const WEIGHT = 1 / 8
 
@@ -24,12 +26,13 @@ export type Condition = 'well' | 'late' | 'cut-off' | 'silent'
 export type Probe = () => Promise<'well' | 'cut-off'>
 
 export interface NodeMemory {
-  isSilent: boolean
+  /** When a client last found the node silent, unless it has answered since. */
+  silentAt: number | null
   probedAt: number
 }
 
 export function newMemory(): NodeMemory {
-  return { isSilent: false, probedAt: Number.NEGATIVE_INFINITY }
+  return { silentAt: null, probedAt: Number.NEGATIVE_INFINITY }
 }
 
 export class SilenceWatch {
@@ -61,7 +64,7 @@ export class SilenceWatch {
    */
   constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY, memory = newMemory()) {
     this.#memory = memory
-    if (memory.isSilent) this.#condition = 'silent'
+    if (performance.now() - (memory.silentAt ?? Number.NEGATIVE_INFINITY) < REMEMBERED_MS) this.#condition = 'silent'
     this.#suspectAfterMs = suspectAfterMs
     this.#probe = probe
   }
@@ -191,7 +194,7 @@ export class SilenceWatch {
 
   #becomes(condition: Condition): void {
     this.#condition = condition
-    this.#memory.isSilent = condition === 'silent'
+    this.#memory.silentAt = condition === 'silent' ? performance.now() : null
     if (condition !== 'well') for (const onTrouble of this.#calls) onTrouble()
   }
 

@@ -33,6 +33,8 @@ const SILENT_MIN_MS = 3 * LIMITS.subscriberAliveMs
 /** A stream that has reached the tip leaves a node sooner, up to `tries` times in a row. After that, all nodes may be slow. */
 const HASTE = { silentMs: 1.5 * LIMITS.subscriberAliveMs, tries: 3 }
 const POLL_MS = 500
+/** The most that one poll keeps in memory. */
+const POLLED = { blocks: 64, transactions: 2_000 }
 const PAUSES = { firstMs: 50, mostMs: 1_000 }
 /** As JSON, a block of texts that need escapes has eight times its bytes. Its receipts come on top. */
 const EVENT_CHARACTERS = 64 * LIMITS.blockBytes
@@ -114,13 +116,32 @@ export class Subscription {
     for (;;) {
       const release = await transport.keepStream?.(endpoint.url)
       try {
-        const ahead = yield* this.#from(endpoint, lag, release !== null)
+        const ahead = yield* release === null ? this.#polled(endpoint, lag) : this.#from(endpoint, lag, true)
         if (ahead !== null) return ahead
       } finally {
         release?.()
       }
       await sleep(POLL_MS, this.#ended)
       this.#ended.throwIfAborted()
+    }
+  }
+
+  /** As `#from`, but the stream is closed before the caller gets its blocks, because the caller may be slow or may write. */
+  async *#polled(endpoint: Endpoint, lag: LagWatch): AsyncGenerator<ShownBlock, Endpoint | null> {
+    const stream = this.#from(endpoint, lag, false)
+    const blocks: ShownBlock[] = []
+    try {
+      for (let transactions = 0; blocks.length < POLLED.blocks && transactions < POLLED.transactions;) {
+        const read = await stream.next()
+        if (read.done) return read.value
+        blocks.push(read.value)
+        transactions += read.value.executed?.length ?? 0
+      }
+      await stream.return(null)
+      return endpoint
+    } finally {
+      // Also before an error: these blocks are not asked for again.
+      for (const block of blocks) if (!this.#ended.aborted) yield block
     }
   }
 

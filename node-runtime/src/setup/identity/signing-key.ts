@@ -16,8 +16,10 @@ export type SigningKey = KeyPair | ExternalKey
 /** @throws BatonError SIGNER_FAILED when the signature of an external key is not that of its public key */
 export async function signWith(key: SigningKey, message: Uint8Array): Promise<Uint8Array> {
   if ('privateKey' in key) return signEd25519(key.privateKey, message)
-  const signature = await key.sign(message)
-  if (signature instanceof Uint8Array && (await verifyEd25519(key.publicKey, message, signature))) return signature
+  const given = await key.sign(message)
+  // `instanceof` fails across the realms of a test runner.
+  const signature = ArrayBuffer.isView(given) ? Uint8Array.from(given) : null
+  if (signature !== null && (await verifyEd25519(key.publicKey, message, signature))) return signature
   throw new BatonError('SIGNER_FAILED', `the signer has not signed with the key ${key.publicKey}`, {
     remedy:
       'check that both name the same key, and that the signer signs the bytes themselves with Ed25519, not their hash',
