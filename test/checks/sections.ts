@@ -41,7 +41,7 @@ const RARE = files(
   'unit/adapters/peer-links/silence',
   'unit/adapters/sqlite/power-cuts.property',
   'unit/application/{bounded,processes}',
-  'unit/backup/folders',
+  'unit/backup/{folders,restore}',
   'unit/checks/{full,keys}',
   'unit/client/silent-node',
   'unit/split/{busy,delivery,network,scenes,slow,staying}',
@@ -310,7 +310,7 @@ function fullParts(): readonly Part[] {
       runs: 'beside-any',
       needs: ['haproxy'],
       files: without(
-        long('*-keys', '*operators', 'join', 'recovery', 'spare', 'backup*', 'home', 'policies*'),
+        long('*-keys', '*operators', 'join', 'lost-host', 'recovery', 'spare', 'backup*', 'home', 'policies*'),
         long('members*'),
       ),
     },

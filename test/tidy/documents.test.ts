@@ -19,7 +19,7 @@ import { ROOT, sourceFiles } from './source-files.ts'
 
 /** The commands that cannot run in a test. `test/e2e/long/manual.test.ts` runs all others as printed. */
 const NEEDS: Readonly<Record<(typeof MARKS)[number], RegExp>> = {
-  account: /(^|&& )npx wrangler /,
+  account: /(^|&& )npx wrangler@latest /,
   long: /^(baton roll|baton can-stop|kubectl) |^npm (start|test|run)\b/,
   // The test runs these too, except what only root can do.
   root: /^sudo |^(apt|dnf|install) |^systemctl |^systemd-/,

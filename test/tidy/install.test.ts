@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { linkNode, whyInstall, whyUnsupported } from '../../node-runtime/scripts/install-if-needed.mjs'
+import manifest from '../../package.json' with { type: 'json' }
 import { ROOT } from './source-files.ts'
 
 const LOCK = {
@@ -96,6 +97,25 @@ describe('install-if-needed', () => {
     expect(run.stderr).toContain('`npm ci` failed with exit status 7')
     expect(run.stderr).toContain('what to do:')
   })
+
+  test('under a foreign wrangler, installs and asks for the same command again, which then passes', () => {
+    const script = 'node-runtime/scripts/install-if-needed.mjs'
+    expect(manifest.scripts['prebuild:console']).toBe(`node ${script} --for-wrangler`)
+    cpSync(join(ROOT, script), join(root, script))
+    const npm = `#!/bin/sh\nmkdir node_modules\necho '${JSON.stringify(INSTALLED)}' > node_modules/.package-lock.json\n`
+    writeFileSync(join(root, 'npm'), npm, { mode: 0o755 })
+    const env = { PATH: `${root}:${process.env.PATH}` }
+    const run = () => spawnSync(process.execPath, [join(root, script), '--for-wrangler'], { encoding: 'utf8', env })
+    expect(run()).toMatchObject({ status: 1, stderr: expect.stringContaining('give the same command again') })
+    expect(run()).toMatchObject({ status: 0, stderr: '' })
+  })
+})
+
+test('a global installation from git advises only the packed file, because npm 12 refuses a git URL', () => {
+  const env = { npm_config_global: 'true', _PACOTE_NO_PREPARE_: 'git' }
+  const script = join(ROOT, 'node-runtime/scripts/prepare-package.mjs')
+  const { status, stderr } = spawnSync(process.execPath, [script], { encoding: 'utf8', env })
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/npm install -g \S+\.tgz\n$/)])
 })
 
 function write(path: string, content: unknown): void {

@@ -170,6 +170,10 @@ test('a webhook without a secret, or with an invalid address, is a configuration
   ]) {
     expect(await readConfig({ ...bindings, ...wrong })).toMatchObject({ ok: false, error: { code: 'CONFIG_INVALID' } })
   }
+  // `wrangler dev` drops a secret that is not listed there.
+  expect(await readConfig({ ...bindings, ALERT_WEBHOOK: hook.ALERT_WEBHOOK })).toMatchObject({
+    error: { remedy: expect.stringContaining('`required`') },
+  })
 })
 
 test('[HI1] a state that lasts is raised once, also by the next instance of the object, and a short one is not', async () => {

@@ -35,9 +35,15 @@ import { VERSIONS } from '../../support/engines/versions.ts'
 const OLD_TOKEN = 'cluster/owners/operator.token'
 const { program } = VERSIONS[0]
 
-function replace(lost: string, host: string, sibling: string, ...more: string[]) {
-  const words = { n2: lost, 'val4.example.org': host, 'n1/baton.toml': sibling }
-  return types('validator-hosts', 'cometbft replace-host', words, '--out', at('new'), '--yes', ...more)
+/** The owner's command and, if that succeeds, the one on the new host. */
+async function replace(lost: string, host: string, sibling: string, ...more: string[]) {
+  const words = { n2: lost, 'val4.example.org': host, 'n1/baton.toml': sibling, 'n2.token': at('ticket') }
+  const replaced = await types('validator-hosts', 'node replace', words, '--yes', ...more)
+  if (replaced.status !== 0) return replaced
+  const onHost = { ...words, 'val4.example.org': '127.0.0.1', '/var/lib/baton/n2': at('new') }
+  expect(await types('validator-hosts', 'join', onHost)).toMatchObject(OK)
+  expect(existsSync(at('ticket'))).toBe(false)
+  return replaced
 }
 
 function operate({ api }: Host, token: string, ...words: string[]) {
@@ -84,7 +90,7 @@ test('[CLI27, SG3, SG6, MJ1] from Horcrux, in a chain that needs the vote: a sna
   expect((await replace(nameOf(other), next, at('copy/baton.toml'))).errors).toContain('still runs')
   await lose(other)
   const mistyped = await replace(nameOf(remaining.find((host) => host !== master)!), next, at('copy/baton.toml'))
-  expect([mistyped.errors, existsSync(at('new'))]).toEqual([expect.stringContaining('only 1 of the 3'), false])
+  expect([mistyped.errors, existsSync(at('ticket'))]).toEqual([expect.stringContaining('only 1 of the 3'), false])
   const replaced = await replace(nameOf(other), next, at('copy/baton.toml'))
   expect(replaced).toMatchObject({
     ...OK,

@@ -68,7 +68,7 @@ test('[CP14] a trial that is interrupted during a deploy still deletes its Worke
 })
 
 test('[CP14] a deploy that the account refuses ends the trial with the cause', async () => {
-  const refusal = 'CPU limits are not supported for the Free plan.'
+  const refusal = 'You need to register a workers.dev subdomain.'
   const trial = await (await start([...TRIAL, '--yes'], { ACCOUNT_REFUSES: refusal })).ended
   expect(trial).toMatchObject({ status: 69, errors: expect.stringContaining(refusal), left: [] })
   expect(trial.output).toMatch(/^WRONG +deploy .*\nWRONG +removed .*npx wrangler delete --name baton-trial-\w+\n$/)

@@ -87,13 +87,22 @@ async function followControlPlane(): Promise<void> {
   ])
 }
 
-/** Installs a node, and rebuilds it. */
+/** Installs a node, replaces the host of another one, and rebuilds that. */
 async function followNodes(): Promise<void> {
   for (const node of RUNNING) startFrom('trade', node)
   await reader.follow('docs/network/nodes.md', [
     { command: 'mkdir -p', at: 'trade/nodes' },
     { command: 'systemctl daemon-reload', at: 'hosts/c1-n1' },
     { command: 'baton status', at: 'hosts/c1-n1', until: /c1-n1 +x +master[\s\S]*c1-n1,c1-n2/ },
+    { command: 'baton node replace', before: () => lose('c1-n3'), until: /refused from now on/ },
+    {
+      command: 'baton join',
+      after: async () => {
+        listenAlone(at('hosts/c1-n3/baton.toml'))
+        reader.startNode('c1-n3')
+        await reader.shown('baton status', /c1-n3 +\w+ +(standby|ordinary) .* ok/)
+      },
+    },
     { command: 'systemctl stop', at: 'hosts/c1-n3' },
     { command: 'baton rebuild', at: 'hosts/c1-n3', answer: 'c1-n3', shows: /old database is in .*aside/ },
     { command: 'systemctl start', at: 'hosts/c1-n3' },
@@ -112,9 +121,7 @@ test('backup.md copies a running node, verifies the copy, and restores it', asyn
       shows: /valid: data [\s\S]*it is of c1-n2[\s\S]*result at height 1: /,
     },
     { ...onHost, command: 'systemctl stop' },
-    { ...onHost, command: 'sudo -u baton baton rebuild', answer: 'c1-n2' },
-    { ...onHost, command: 'sudo -u baton cp' },
-    { ...onHost, command: 'sudo -u baton baton verify', shows: /valid: data [\s\S]*it is of c1-n2/ },
+    { ...onHost, command: 'sudo -u baton baton rebuild', shows: /The backup is restored/ },
     { ...onHost, command: 'systemctl start' },
     { ...onHost, command: 'baton status', until: /c1-n2 +\w+ +(standby|ordinary) .* ok/ },
   ])
@@ -173,7 +180,6 @@ test('keys.md joins a node and replaces every kind of key', async () => {
     { command: 'systemctl stop', at: 'hosts/c1-n2' },
     { command: 'sudo -u baton baton key install', at: 'hosts/c1-n2' },
     { command: 'systemctl start', at: 'hosts/c1-n2' },
-    { command: 'baton node rename-site', before: () => rmSync(at('next.jws')) },
     { command: 'baton node revoke', shows: /dry run: the key \S+ can never be used again/ },
     { command: 'baton owner rotate-key', shows: /the old key has no rights on the ledger/ },
     {
@@ -315,9 +321,7 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
   await reader.endAll()
   reader.newTerminal()
   rmSync(reader.hosts, { recursive: true })
-  for (const file of ['ann.token', 'next.jws']) rmSync(at(file))
-  let publicKey = ''
-  const words = () => ({ 'PUBLIC-KEY': publicKey })
+  rmSync(at('ann.token'))
   await reader.follow('docs/network/own-arbiter.md', [
     {
       command: 'baton network init',
@@ -333,29 +337,15 @@ test('own-arbiter.md replaces the host of an arbiter node', async () => {
     },
     { command: 'BATON_CONTEXT', until: CAN_FAIL_OVER },
     {
-      command: 'sudo -u baton baton key rotate',
-      at: 'hosts/c1-n2',
+      command: 'BATON_CONTEXT',
       before: async () => {
-        await reader.end('c1-n2')
-        rmSync(at('hosts/c1-n2'), { recursive: true })
-        for (const file of ['baton.toml', 'genesis.json', 'api.tokens']) {
-          cpSync(at('own/nodes/c1-n2', file), at('hosts/c1-n2', file))
-        }
+        await lose('c1-n2')
+        for (const file of ['baton.toml', 'genesis.json', 'api.tokens'])
+          cpSync(at('own/nodes/c1-n1', file), at('c1-n1', file))
       },
-      after: (output) => {
-        publicKey = keyIn(output)
-      },
+      until: /refused from now on/,
     },
-    { command: 'baton node replace-key', words },
-    {
-      command: 'baton node certify',
-      words,
-      after: () => {
-        for (const file of ['member-key.jws', 'next.jws']) copyFileSync(at(file), at('hosts/c1-n2', file))
-      },
-    },
-    { command: 'sudo -u baton baton key install', at: 'hosts/c1-n2' },
-    { command: 'systemctl start', at: 'hosts/c1-n2' },
+    { command: 'baton join', after: () => listenAlone(at('hosts/c1-n2/baton.toml')) },
   ])
   await reader.shown(
     'BATON_CONTEXT=ann.context.json baton explain c1 --authority-url https://c1-n2.y.example.org:7101',
@@ -372,6 +362,11 @@ test('every other page shows no command', () => {
 function startFrom(network: string, node: string): void {
   cpSync(at(network, 'nodes', node), at('hosts', node), { recursive: true })
   reader.startNode(node)
+}
+
+async function lose(node: string): Promise<void> {
+  await reader.end(node)
+  rmSync(at('hosts', node), { recursive: true })
 }
 
 function keyIn(output: string): string {

@@ -25,6 +25,15 @@ export interface TestAuthority {
   issue(name: string, notAfter?: Date): Promise<Issued>
 }
 
+/** A copy of a root's certificate that another authority has signed. */
+export async function crossSigned(root: TestAuthority, by: TestAuthority, notAfter: Date): Promise<string> {
+  const { subject, publicKey, notBefore } = new X509Certificate(root.ca)
+  const issuer = { issuer: new X509Certificate(by.ca).subject, signingKey: by.signingKey, signingAlgorithm: ALGORITHM }
+  const extensions = [new BasicConstraintsExtension(true)]
+  const copy = await X509CertificateGenerator.create({ subject, publicKey, notBefore, notAfter, ...issuer, extensions })
+  return copy.toString('pem')
+}
+
 /** @param above makes it an intermediate authority */
 export async function makeAuthority(name: string, above?: TestAuthority): Promise<TestAuthority> {
   const keys = (await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])) as webcrypto.CryptoKeyPair

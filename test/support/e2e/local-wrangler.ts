@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path'
 
 const WRANGLER = join(import.meta.dirname, '../../../node_modules/wrangler/bin/wrangler.js')
 const { ACCOUNT, ACCOUNT_PORT, ACCOUNT_REFUSES, WRANGLER_CI_OVERRIDE_NAME, WRANGLER_OUTPUT_FILE_PATH } = process.env
-const words = process.argv.slice(3)
+const words = process.argv.slice(process.argv.indexOf('wrangler@latest') + 1)
 const optionOf = (name: string) => words[words.indexOf(name) + 1]!
 const name = WRANGLER_CI_OVERRIDE_NAME ?? optionOf('--name')
 const running = join(ACCOUNT!, `${name}.pid`)

@@ -2,6 +2,8 @@ import type { CommandUnknownOpts as Command } from 'commander'
 import { expect, test } from 'vitest'
 import { buildProgram } from '../../../node-runtime/src/cli/program.ts'
 import { commandLinesOf, commandProblem } from '../../tidy/commands.ts'
+import { TIMEOUT_MS } from './made-network.ts'
+import { runBaton } from './run-baton.ts'
 
 const program = await buildProgram([])
 
@@ -21,11 +23,20 @@ test('the help shows default durations as one would type them', () => {
   expect(help.match(/default:\s+\d{5,}/g)).toBeNull()
 })
 
-test('the help of `baton` names every command under what it is for, and describes at most fifteen', () => {
+test('the help of `baton` names every command under what it is for, and describes twelve', () => {
   const help = helpOf(program)
   expect(help).not.toContain('\nCommands:')
   expect(help.split(/[\s,]+/)).toEqual(expect.arrayContaining(program.commands.map((command) => command.name())))
-  expect(help.match(/^ {2}(?!also)[a-z]/gm)!.length).toBeLessThanOrEqual(15)
+  expect(help.match(/(?<=^ {2})[a-z]\S+/gm)).toSatisfy((first) => first.length === 12 && first.includes('failover'))
+})
+
+test.each([
+  ['restart', 'baton roll'],
+  ['reinit', 'baton rebuild'],
+  ['version', 'baton --version'],
+  ['statsu', 'status'],
+])('[CLI1] the unknown command %s suggests %s', { timeout: TIMEOUT_MS }, async (word, instead) => {
+  expect(await runBaton([word])).toMatchObject({ status: 64, stdout: '', stderr: expect.stringContaining(instead) })
 })
 
 test('the help marks required options, and shows them first', () => {

@@ -53,7 +53,6 @@ test('`network init` refuses and writes nothing, or every node accepts its confi
     basePort: 7100,
     preset: 'lan',
     durability: 'preferred',
-    rules: '4',
   }
   const change = fc.oneof(
     authority,
@@ -75,7 +74,6 @@ test('`network init` refuses and writes nothing, or every node accepts its confi
     fc.record({
       preset,
       durability: fc.constantFrom('preferred', 'required'),
-      rules: fc.constantFrom('1', '2', '3', '4'),
     }),
     fc.record({ majority: fc.constantFrom(['all'], ['c1']) }),
     fc.record({ dialOnly: fc.constantFrom(['all'], ['c2']) }),

@@ -193,7 +193,7 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
     const written = await write(...from, ...where, '--authority-key', 'net/authority/authority.key.json')
     expect(made.stderr + written.stderr).toBe('')
     expect(made.stdout + written.stdout).not.toContain('LOCATION_HINT')
-    expect(written.stdout).toContain('npx wrangler deploy --secrets-file secrets.key.json')
+    expect(written.stdout).toContain('npx wrangler@latest deploy --secrets-file secrets.key.json')
     const read = (path: string) => readFileSync(join(folder, path), 'utf8')
     for (const plane of ['net/control-plane', 'plane'])
       expect(read(`${plane}/wrangler.toml`)).toMatch(
@@ -220,7 +220,7 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toContain('Network trade: 4 clusters, 8 nodes, written to net/')
     expect(stdout).toMatch(/^c1 +c1-n1 +x +founder +127\.0\.0\.1:7100 +127\.0\.0\.1:7101$/m)
     expect(stdout).toContain('cd net/control-plane\n')
-    expect(stdout).toContain('npx wrangler deploy --secrets-file ../authority/secrets.key.json')
+    expect(stdout).toContain('npx wrangler@latest deploy --secrets-file ../authority/secrets.key.json')
     expect(stdout).toContain('first set LOCATION_HINT')
     expect(stdout).toContain('--authority-key net/authority/authority.key.json')
     expect(stdout).toContain('baton run --config net/nodes/c1-n1/baton.toml')

@@ -266,7 +266,7 @@ describe('resuming', { timeout: TIMEOUT_MS }, () => {
     writeFileSync(join(folder, 'other.json'), await exportPrivateJwk(await generateKeyPair()), { mode: 0o600 })
     const other = () => runBaton(['submit', 'in.jsonl', '--url', url, '--key', 'other.json'], { cwd: folder })
     for (const signed of [() => submit(['in.jsonl']), other]) {
-      expect((await signed()).stderr).toMatch(/^1 lines: 1 executed in /)
+      expect((await signed()).stderr).toMatch(/^transaction \S+ is in block \d+\n1 lines: 1 executed in /)
       expect((await signed()).stderr).toMatch(/^1 lines: 0 executed, 1 done before in /)
     }
     expect(service.submitted).toHaveLength(2)

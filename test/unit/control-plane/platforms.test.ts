@@ -50,6 +50,22 @@ test.each(CONFIGS)(
   },
 )
 
+test('[CP14] the wrangler.toml of a trial differs only in the limits, which the free plan refuses', () => {
+  const options = { network: 'trade', authorityUrl: 'https://baton.example.org' }
+  const { limits: _, ...free } = parse(wranglerConfig(options))
+  expect(parse(wranglerConfig({ ...options, isTrial: true }))).toEqual(free)
+})
+
+test.each(CONFIGS)("[CP1] the wrangler.toml of %s says that the webhook's secret must be required", (_, config) => {
+  expect(config).toMatch(/^# .*ALERT_WEBHOOK_SECRET.*`required`/m)
+})
+
+test('[CLI4] the unit of a node waits for its turn to stop, and systemd waits longer', () => {
+  const unit = systemdUnit('trade', 'c1-n1')
+  const seconds = (pattern: RegExp) => Number(pattern.exec(unit)?.[1])
+  expect(seconds(/^TimeoutStopSec=(\d+)/m) - seconds(/^ExecStart=.* --stop-wait (\d+)s /m)).toBe(160)
+})
+
 test('[CP8, CP10] a wrangler.toml that may be for a Worker that exists does not say which jurisdiction was its first', () => {
   const options = { network: 'trade', authorityUrl: 'https://baton.example.org' }
   expect(parse(wranglerConfig(options)).vars).toEqual({ FIRST_JURISDICTION: 'none' })

@@ -25,6 +25,18 @@ test('[HI1] work is stuck when it has failed for a while without going on, whate
   expect(work.stuck()).toEqual([])
 })
 
+test('[HI1] work on the data folder shares one alert, which names each work that is stuck', () => {
+  let now = 0
+  const { work, alerts } = testNode({ clock: { now: () => now } })
+  work.note('scan', 'no access')
+  work.note('checkpoint', 'a reader')
+  now += LIMITS.stuckAfterMs
+  expect(alerts.reasons()).toEqual([
+    { code: 'upkeep-stuck', why: expect.stringMatching(/blocks.*: no access$/) },
+    { code: 'upkeep-stuck', why: expect.stringMatching(/journal.*: a reader$/) },
+  ])
+})
+
 test('[HI1] a catch-up has an obstacle while the height stays, unless a state is taken', () => {
   let [height, isTaking] = [5, false]
   const state = () => ({ chain: { tip: { height } }, log: { catchUp: { target: 9 } }, results: { differing: null } })

@@ -11,7 +11,7 @@ import {
   watchControlPlane,
 } from '../../../../node-runtime/src/daemon/mastership/control-link/probe.ts'
 import { serve } from '../../../support/connections/serve.ts'
-import { makeAuthority } from '../../../support/connections/x509.ts'
+import { crossSigned, makeAuthority } from '../../../support/connections/x509.ts'
 
 const HEALTH = { genesis: 'ours', authorityKey: 'known' }
 const EXPECTED = { genesis: 'ours', authorityKeys: ['known'] }
@@ -45,6 +45,22 @@ test.each([
   expect(await probeControlPlane(url)).toEqual(risks)
   // Only a failure is tried again before the next regular probe.
   expect(await watched(url, { connected: true }).probe()).toBe(hours < 0 ? 5_000 : undefined)
+})
+
+test.each([
+  ['new', []],
+  ['old', risk('certificate', 'ends at')],
+] as const)('[RG14] a cross-signed root that ends soon counts only if needed: %s root trusted', async (name, risks) => {
+  const roots = { new: await makeAuthority('new'), old: await makeAuthority('old') }
+  const trusted = getCACertificates()
+  setDefaultCACertificates([roots[name].ca])
+  onTestFinished(() => setDefaultCACertificates(trusted))
+  const { certificate, key } = await roots.new.issue('baton')
+  const cert = `${certificate}\n${await crossSigned(roots.new, roots.old, new Date(Date.now() + 3_600_000))}`
+  const server = createServer({ cert, key }, (_request, response) => response.end(JSON.stringify(HEALTH)))
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  expect(await probeControlPlane(`https://127.0.0.1:${(server.address() as AddressInfo).port}`)).toEqual(risks)
 })
 
 test('[RG14] the alert needs two failed connections in a row, beside a session that works', async () => {

@@ -19,7 +19,7 @@ test('[ID2, CLI3] a node that has moved to another site gets a certificate with 
   const next = at('next.jws')
   const rename = (owner: string, out: string) =>
     runBaton([
-      ...['node', 'rename-site', 'elsewhere', '--certificate', node('node.certificate.jws'), '--out', out],
+      ...['node', 'certify', '--site', 'elsewhere', '--certificate', node('node.certificate.jws'), '--out', out],
       ...['--genesis', at('genesis.json'), '--owner-key', at('owners', owner)],
     ])
   const foreign = await rename('c2.key.pem', at('foreign.jws'))
