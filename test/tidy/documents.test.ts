@@ -91,7 +91,7 @@ describe('the README', () => {
     const packed = packageReadme(readme.text)
     expect(shellBlocksOf(packed)[0]!.text).toMatch(/^npm install -g /)
     expect(packed).not.toMatch(/npm (start|test|run|pack|ci)\b/)
-    expect(packed).toMatch(/verdict: true[\s\S]*wrangler deploy/)
+    expect(packed).toMatch(/verdict: true[\s\S]*wrangler@latest deploy/)
     expect(anchorsOf(packed)).toEqual(anchorsOf(readme.text))
   })
 })

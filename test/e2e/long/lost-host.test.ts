@@ -25,6 +25,19 @@ function types(path: string, start: string, values: Readonly<Record<string, stri
   return baton(...words)
 }
 
+function startOnNewHost(network: E2eNetwork, name: string, folder: string, port: number) {
+  const paths = { folder, configFile: join(folder, 'baton.toml'), dataFolder: join(folder, 'data') }
+  const addresses = { peerAddress: `127.0.0.1:${port}`, apiAddress: `127.0.0.1:${port + 1}` }
+  network.files = { ...network.files, nodes: network.files.nodes.filter(({ node }) => node !== name) }
+  network.adopt({ ...network.node(name).files, ...paths, ...addresses })
+  network.start(name)
+  return paths
+}
+
+function ownerOf({ files }: E2eNetwork) {
+  return { '--genesis': files.genesisFile, '--owner-key': files.owners[0]!.keyFile }
+}
+
 test.each([
   ['a control plane', 'network/nodes', []],
   ['arbiter nodes', 'network/own-arbiter', ['c1']],
@@ -44,7 +57,7 @@ test.each([
     const sibling = network.nodes.find((node) => node !== old)!.files
     // The kernel assigns ports of one parity first, so the next port is free too.
     const [port] = (await freePorts(1)) as [number]
-    const owner = { '--genesis': network.files.genesisFile, '--owner-key': network.files.owners[0]!.keyFile }
+    const owner = ownerOf(network)
     const [forOwner, forHost] =
       majorities.length === 0
         ? [{ '--authority-url': network.authorityUrl }, { '--base-port': `${port}` }]
@@ -58,11 +71,7 @@ test.each([
     const host = { '--token-file': at('token'), '--data': at('new'), '--host': '127.0.0.1', ...forHost }
     expect(await types(path, 'join', host)).toMatchObject(OK)
 
-    const [configFile, dataFolder] = [at('new/baton.toml'), at('new/data')]
-    const addresses = { peerAddress: `127.0.0.1:${port}`, apiAddress: `127.0.0.1:${port + 1}` }
-    network.files = { ...network.files, nodes: network.files.nodes.filter(({ node }) => node !== name) }
-    network.adopt({ ...old.files, ...addresses, folder: at('new'), configFile, dataFolder })
-    network.start(name)
+    const { configFile } = startOnNewHost(network, name, at('new'), port)
     await network.whole()
     expect(await network.status(name)).toMatchObject({ site: old.files.site })
 
@@ -102,3 +111,34 @@ test.each([
     expect(pages).toEqual([])
   },
 )
+
+test('[ID15] a host is replaced again if it has never started, or has changed its key', {
+  timeout: 300_000,
+}, async () => {
+  const network = await E2eNetwork.start({ clusters: [3], preset: 'wan' })
+  onTestFinished(() => network.stop())
+  const name = 'c1-n3'
+  const [port] = (await freePorts(1)) as [number]
+  async function replaceBy(host: string): Promise<string> {
+    const [folder, token] = [join(network.folder, host), join(network.folder, `${host}.token`)]
+    const forOwner = { ...ownerOf(network), '--authority-url': network.authorityUrl, '--out': token }
+    await network.node(name).kill()
+    await expect.poll(() => types('network/nodes', 'node replace', forOwner), SOON).toMatchObject(OK)
+    const forHost = { '--token-file': token, '--data': folder, '--host': '127.0.0.1', '--base-port': `${port}` }
+    expect(await types('network/nodes', 'join', forHost), host).toMatchObject({ ...OK, errors: '' })
+    return folder
+  }
+  await replaceBy('never-started')
+  const { folder, configFile } = startOnNewHost(network, name, await replaceBy('second'), port)
+  await network.whole()
+  await network.node(name).kill()
+  const { publicKey } = JSON.parse((await baton('key', 'rotate', '--config', configFile, '--json')).output)
+  const next = join(folder, 'next.jws')
+  const certified = { '--certificate': join(folder, 'node.certificate.jws'), '--key': publicKey, '--out': next }
+  expect(await types('network/keys', 'node certify', { ...ownerOf(network), ...certified })).toMatchObject(OK)
+  expect(await baton('key', 'install', '--config', configFile, '--certificate', next)).toMatchObject(OK)
+  network.start(name)
+  await network.whole()
+  startOnNewHost(network, name, await replaceBy('third'), port)
+  await network.whole()
+})

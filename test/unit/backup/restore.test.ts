@@ -22,13 +22,11 @@ async function nodeWithBackup(name = 'c2-n3') {
   writeFileSync(config.file, readFileSync(config.file, 'utf8').split('[[peers]]')[0]!)
   const restore = (from: string, ...more: string[]) =>
     runBaton(['rebuild', '--config', config.file, '--from', from, ...more])
-  /** No peer answers, so this folder may have the last log. */
-  const consent = async () => ['--give-up', /--give-up (\S+)/.exec((await restore(backup, '--yes')).stderr)![1]!]
   const content = () =>
     readdirSync(data())
       .filter((file) => file !== 'node.lock')
       .map((file) => [file, statSync(data(file)).isFile() && hash('sha256', readFileSync(data(file)))])
-  return { config, backup, height, data, restore, consent, content }
+  return { config, backup, height, data, restore, content }
 }
 
 function expectRestored(folder: string): void {
@@ -38,7 +36,7 @@ function expectRestored(folder: string): void {
   expect(readdirSync(folder)).not.toContain('restoring')
 }
 
-describe('rebuild --from', { timeout: 4 * TIMEOUT_MS }, () => {
+describe('rebuild --from', { timeout: 2 * TIMEOUT_MS }, () => {
   test('[BK11] changes nothing for a backup that is damaged, foreign or none', async () => {
     const { backup, restore, content, data } = await nodeWithBackup()
     const before = content()
@@ -56,11 +54,10 @@ describe('rebuild --from', { timeout: 4 * TIMEOUT_MS }, () => {
   })
 
   test('[BK11] puts the old database aside, and keeps the newer files of the folder', async () => {
-    const { backup, height, restore, consent, data } = await nodeWithBackup()
+    const { backup, height, restore, data } = await nodeWithBackup()
     const seat = readFileSync(data('seat.db'))
-    const giveUp = await consent()
-    expect((await restore(backup, ...giveUp)).stderr).toContain('confirmation')
-    const done = await restore(backup, ...giveUp, '--yes', '--json')
+    expect((await restore(backup)).stderr).toContain('confirmation')
+    const done = await restore(backup, '--yes', '--json')
     expect(done, done.stderr).toMatchObject({ status: 0 })
     const said = JSON.parse(done.stdout) as { aside: string; height: number }
     expect([said.height, existsSync(join(said.aside, 'node.db'))]).toEqual([height, true])
@@ -80,7 +77,7 @@ describe('rebuild --from', { timeout: 4 * TIMEOUT_MS }, () => {
   })
 
   test('[BK11] a backup that was copied beside a foreign journal is refused, until it is restored', async () => {
-    const { config, backup, restore, consent, data } = await nodeWithBackup()
+    const { config, backup, restore, data } = await nodeWithBackup()
     const crashed = join(temporaryFolder(), 'journal')
     {
       using database = new DatabaseSync(data('node.db'))
@@ -92,7 +89,9 @@ describe('rebuild --from', { timeout: 4 * TIMEOUT_MS }, () => {
     const refused = { status: 74, stderr: expect.stringContaining('belongs to another database') }
     expect(await runBaton(['verify', data(), '--genesis', config.genesisFile])).toMatchObject(refused)
     expect(() => openSqliteStore({ folder: data() })).toThrow('belongs to another database')
-    expect(await restore(backup, '--yes', ...(await consent()))).toMatchObject({ status: 0 })
+    // The folder cannot be read, so it may have later blocks than the backup.
+    const giveUp = /--give-up (\S+)/.exec((await restore(backup, '--yes')).stderr)![1]!
+    expect(await restore(backup, '--yes', '--give-up', giveUp)).toMatchObject({ status: 0 })
     expectRestored(data())
   })
 })
