@@ -7,6 +7,7 @@ import { freePorts } from '../../../node-runtime/src/trial/local-network/free-po
 import { baton } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { operate } from '../../support/e2e/operator.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const SOON = { timeout: 60_000, interval: 250 }
@@ -138,7 +139,8 @@ test('[ID15] a host is replaced again if it has never started, or has changed it
   expect(await types('network/keys', 'node certify', { ...ownerOf(network), ...certified })).toMatchObject(OK)
   expect(await baton('key', 'install', '--config', configFile, '--certificate', next)).toMatchObject(OK)
   network.start(name)
-  await network.whole()
+  const list = () => operate(network, 'c1', 'node', 'list', '--json', '--genesis', network.files.genesisFile)
+  await expect.poll(async () => (await list()).output, SOON).toContain(publicKey)
   startOnNewHost(network, name, await replaceBy('third'), port)
   await network.whole()
 })
