@@ -29,7 +29,10 @@ test('[RG2, RC4] console, status and explain name the node that a restarted mast
   await shows(ofNode.locator('main'), 'c1 的主节点已重启')
 
   await asAnn('fence', 'c1-n2', '--yes')
-  await shows(page.locator('main'), /c1 is recovering.*The chain needs this vote.*baton recovery continue c1/)
+  await shows(
+    page.locator('main'),
+    /c1 is recovering.*No further block can end the recovery.*baton recovery continue c1/,
+  )
   await asAnn('recovery', 'continue', 'c1', '--yes')
   await expect.poll(status).toMatch(/c1-n1 +x +master .* no-standby\n/)
   await go(page, 'cluster?name=c1')

@@ -186,7 +186,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'a pause ends before a recovery that it would refuse',
     { ...RESTORED, c3: { pause: { by: 'ann', why: 'work', until: 9 } } },
     STANDS,
-    /^No node of .* has a complete log.*To do: With a token of c3, run:\n {2}baton resume c3/s,
+    /^No node of .* has a complete log.*To do: An operator has paused .* First ask .* run:\n {2}baton resume c3/s,
   ],
   [
     'a cluster whose restored nodes cannot repeat a certified result does not recover with the others',
@@ -246,7 +246,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'a person decides whether an eviction ends',
     { 'c1-n3': { obstacles: ['barred'], bar: { evicted: true, verified: null, why: 'bad disk' } } },
     {},
-    /To do: See docs.operate.operating.md#evict-a-node.*baton clear c1-n3/s,
+    /To do: An operator has evicted .* First ask why.*baton clear c1-n3/s,
   ],
   [
     'nobody waits for a revoked master and standby',
@@ -307,7 +307,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
       c1: { orders: [{ why: 'old host' }] },
     },
     {},
-    /^The master of c1 must be replaced.*To do: See docs.operate.operating.md#evict-a-node.*baton clear c1-n2/s,
+    /^The master of c1 must be replaced.*To do: An operator has evicted .* First ask why.*baton clear c1-n2/s,
   ],
   [
     'a control plane that others reach is not blamed',
@@ -453,7 +453,7 @@ test.each<[string, Record<string, object>, object, RegExp]>([
     'the end of an eviction',
     nodesWith(({ node }) => /c1-n[23]/.test(node), { isRebuilt: true, bar: { evicted: true, verified: null } }),
     {},
-    /To do: See docs.operate.operating.md#evict-a-node.*baton clear c1-n2/s,
+    /To do: An operator has evicted .* First ask why.*baton clear c1-n2/s,
   ],
 ])('[DG4] the rebuild of a master, for results that differ, first needs %s', (_, changes, rest, advice) => {
   const rebuilt = nodesWith(({ node }) => /c1-n[23]/.test(node), { isRebuilt: true })

@@ -84,15 +84,30 @@ test.each([
   expect(withoutMaster(overview, overview.clusters[0]!).master).toBe(heir)
 })
 
-test('[DG2] after a takeover, status names the protection that is missing, before any other problem', () => {
+test('[DG2] after a takeover, status begins with what is wrong now, then names the protection that is missing, and the takeover last', () => {
   const takeover = { from: 'c1-n2', cause: 'refused', msAgo: 900, withinMs: 69 }
   const lost = { role: 'ordinary', up: false, silence: 'refused' }
   const overview = overviewOf({ 'c1-n1': { takeover }, 'c1-n2': lost })
-  expect(headLines(diagnose(overview), []).slice(0, 3)).toEqual([
-    'c1-n1 took over from c1-n2 900 ms ago, within 69 ms: its process had ended.',
-    'c1 cannot fail over now.',
+  expect(headLines(diagnose(overview), [])).toEqual([
     'c1-n2 is down.',
+    'The chain moves.',
+    'To do: Start c1-n2.',
+    '  If that does not help: On c1-n2, run:',
+    '  baton status',
+    'c1 cannot fail over now.',
+    'c1-n1 took over from c1-n2 900 ms ago, within 69 ms: its process had ended.',
   ])
+})
+
+test.each<[string, Record<string, object>, boolean]>([
+  ['are at one site', { 'c1-n2': { site: 'x' }, 'c1-n3': { site: 'y' } }, true],
+  ['are at two sites', {}, false],
+  ['have a second standby elsewhere', { 'c1-n3': { role: 'standby' } }, false],
+  ['have no other site', { 'c1-n2': { site: 'x' } }, false],
+  ['are at one site, as far as is known', { 'c1-n2': { site: null }, 'c1-n3': { site: 'y' } }, false],
+])('[DG2] status warns of one site only if that is a choice: master and standby %s', (_, changes, warns) => {
+  const said = headLines(diagnose(overviewOf(changes)), []).filter((line) => line.includes('both at site'))
+  expect(said).toEqual(warns ? [expect.stringMatching(/^Master and standby of c1 are both at site x, /)] : [])
 })
 
 test('[DG2] a takeover is told for ten minutes', () => {
