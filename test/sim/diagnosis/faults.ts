@@ -1,8 +1,10 @@
 /** The layouts and faults under which the diagnosis is judged. */
 
+import type { UnixMs } from '@baton/shared/base/ids'
 import type { Host } from '../../support/world/host.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import type { Random } from '../../support/world/random.ts'
+import type { World } from '../../support/world/world.ts'
 import { STAYING_FAULTS, type Wreck } from '../staying/faults.ts'
 
 export const CUTS = ['lostHost', 'partedSites', 'partedMasters', 'brokenLinks']
@@ -42,6 +44,16 @@ export function strike(kind: string, wreck: Wreck, random: Random, controlPlaneS
     if (kind !== 'lostSite') world.after(random.between(0, 1_000), () => start(wreck, host, random))
   }
   return hit.map(({ node }) => node).join(' ')
+}
+
+/** An operator pauses the switches of a cluster for a day, or evicts a node. Other problems then borrow the remedy of that. */
+export function intervene(world: World, random: Random): string {
+  const { cluster, node } = random.pick([...world.hosts.values()])
+  const authority = world.authorities.get(cluster)!
+  const pauses = random.chance(0.5)
+  const until = (authority.clock.wall() + 86_400_000) as UnixMs
+  authority.operate(pauses ? { act: 'pause', until } : { act: 'evict', id: 'eviction', node })
+  return pauses ? `pause ${cluster}` : `evict ${node}`
 }
 
 /** A new process may have its session before its peers dial it again. */

@@ -1,6 +1,6 @@
 /** DG2, DG4, EL4: compares the diagnosis with the true faults of a seed, and follows its advice. */
 
-import type { UnixMs } from '@baton/shared/base/ids'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import type { Step } from '@baton/shared/formats/remedy'
 import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
@@ -14,10 +14,11 @@ import { describeWorld, unsettled } from '../../support/world/checks.ts'
 import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import { Wreck } from '../staying/faults.ts'
-import { CUTS, drawLayout, FAULTS, start, strike } from './faults.ts'
+import { contradictionIn, lostWarningIn, selfRepairsIn } from './advice.ts'
+import { CUTS, drawLayout, FAULTS, intervene, start, strike } from './faults.ts'
 import { type View, Views } from './views.ts'
 
-export type Check = 'true' | 'complete' | 'effective' | 'predictive'
+export type Check = 'true' | 'complete' | 'effective' | 'predictive' | 'consistent' | 'warned' | 'self-repairing'
 
 export interface Verdict {
   readonly failure: { readonly check: Check; readonly why: string } | null
@@ -51,6 +52,8 @@ class Judge implements Verdict {
   failure: Verdict['failure'] = null
   readonly reached = new Set<string>()
   readonly #random: Random
+  /** Apart from `#random`, so that a seed has the same faults with and without an operator. */
+  readonly #ofOperator: Random
   readonly #views: Views
   readonly #world: World
   readonly #wreck: Wreck
@@ -63,6 +66,7 @@ class Judge implements Verdict {
 
   constructor(seed: number) {
     this.#random = new Random(seed * 16 + 12)
+    this.#ofOperator = new Random(seed * 16 + 13)
     const layout = drawLayout(seed, this.#random)
     this.#views = new Views(layout, this.#random.pick(['x', 'outside']))
     this.#world = this.#views.world
@@ -85,6 +89,10 @@ class Judge implements Verdict {
     if (random.chance(0.1)) await this.#checkUnknown()
     const authority = random.pick([...world.authorities.values()])
     const backup = authority.backup()
+    if (this.#ofOperator.chance(0.3)) {
+      this.#note(intervene(world, this.#ofOperator))
+      await this.#poll(3_000)
+    }
     const faults = 1 + random.integer(3)
     for (let left = faults; left > 0; left--) {
       const kind = random.pick(FAULTS)
@@ -104,6 +112,7 @@ class Judge implements Verdict {
       await this.#poll(SETTLED_MS)
     }
     for (const view of this.#seen) this.#checkSettled(view)
+    await this.#checkSelfRepairs()
     await this.#checkEffective(random.pick(['all nodes', 'everything']))
     await this.#checkPredictive()
   }
@@ -147,6 +156,7 @@ class Judge implements Verdict {
       this.#seen = (await this.#views.poll()).map((view) => Object.assign(view, diagnose(view.overview)))
       for (const { problems } of this.#seen) for (const { code } of problems) this.reached.add(code)
       this.#checkTrue()
+      for (const view of this.#seen) this.#checkAdvice(view)
       if (done()) return true
     }
     return false
@@ -171,13 +181,35 @@ class Judge implements Verdict {
     }
   }
 
+  #checkAdvice(view: Diagnosed): void {
+    const [contradiction, lost] = [contradictionIn(view), lostWarningIn(view)]
+    if (contradiction !== null) this.#fail('consistent', contradiction, view)
+    if (lost !== null) this.#fail('warned', lost, view)
+  }
+
+  /** Nobody acts, and each problem that the widest view leaves to Baton must end in its time. */
+  async #checkSelfRepairs(): Promise<void> {
+    const [{ now }, widest] = [this.#world, () => this.#seen.at(-1)!]
+    let open = selfRepairsIn(widest())
+    const haveEnded = () => {
+      const left = selfRepairsIn(widest())
+      open = open.filter(({ name }) => left.some((one) => one.name === name))
+      const late = open.find(({ withinMs }) => this.#world.now - now >= withinMs)
+      if (late !== undefined) this.#fail('self-repairing', `${late.name} does not end by itself`, widest())
+      return open.length === 0
+    }
+    if (open.length > 0 && (await this.#poll(Number.POSITIVE_INFINITY, haveEnded))) await this.#poll(SETTLED_MS)
+  }
+
   #checkSettled(view: Diagnosed): void {
     const { now, edgeUp } = this.#world
     const { overview, problems, chain, isMerged } = view
     for (const { node } of this.#wreck.hosts.filter(({ alive }) => !alive)) {
       if (nodesOf(overview.clusters).some((one) => one.node === node && one.up))
         this.#fail('complete', `${node} is dead, and is said to run`, view)
-      if ((isMerged || view.asksControlPlane) && !calledSilent(view).includes(node))
+      // An evicted node may be switched off.
+      const isEvicted = overview.clusters.some(({ nodes }) => nodes.some((one) => one.node === node && one.bar?.evicted))
+      if ((isMerged || view.asksControlPlane) && !isEvicted && !calledSilent(view).includes(node))
         this.#fail('complete', `${node} is dead, and is not named`, view)
     }
     for (const { cluster, master, frozen } of isMerged ? overview.clusters : []) {
@@ -233,7 +265,12 @@ class Judge implements Verdict {
     if (step.kind === 'wait') return
     const { act, on } = step.kind === 'act' ? step : { act: null, on: [] }
     const all = this.#wreck.hosts.map(({ node }) => node)
-    if (act === 'start')
+    const [, operation, node] = step.kind === 'run' ? step.command.split(' ') : []
+    if (step.kind === 'run' && (operation === 'resume' || operation === 'clear')) {
+      // An operation needs the control plane.
+      if (this.#world.edgeUp)
+        this.#world.authorities.get(step.cluster!)!.operate({ act: operation, node: node as NodeId })
+    } else if (act === 'start')
       for (const node of on.length > 0 ? on : all) start(this.#wreck, this.#world.host(node), this.#random)
     else if (act === 'start-control-plane') this.#world.mendEdge()
     else if (act === 'fix-network') this.#wreck.mendLinks(on.length === 0 ? undefined : on)
