@@ -11,7 +11,7 @@ import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { type ReadyTransaction, signPut } from '../../node-runtime/src/client/sign.ts'
 import { batonScript } from '../../node-runtime/src/platform/program/entry.ts'
 import { signOperatorToken } from '../../node-runtime/src/setup/identity/operator-token.ts'
-import { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
+import { DemoNetwork, type DemoNetworkOptions } from '../../node-runtime/src/trial/local-network/network.ts'
 import { printedUntil } from '../e2e/demo-process.ts'
 import { PLAIN_HOST } from './browser.ts'
 
@@ -28,7 +28,7 @@ export class Scene {
   record = { id: '', height: 0, key: `invoice/${MARKUP}`, sender: '' as PublicKey }
   #console: ChildProcess | undefined
 
-  async start(): Promise<void> {
+  async start(layout: Partial<DemoNetworkOptions> = {}): Promise<void> {
     // The slowest preset: a browser shares the cores with the nodes.
     const policy = { settleTimeMs: 1, switchesPerHour: 600, barsEnd: 'operator' } as const
     this.network = await DemoNetwork.create({
@@ -38,6 +38,7 @@ export class Scene {
       preset: 'wan',
       policy,
       onDeath: () => {},
+      ...layout,
     })
     for (const { node } of this.network.files.nodes) this.configure(node, { names: [PLAIN_HOST] })
     await this.network.start()

@@ -265,6 +265,9 @@ class Judge implements Verdict {
     if (step.kind === 'wait') return
     const { act, on } = step.kind === 'act' ? step : { act: null, on: [] }
     const all = this.#wreck.hosts.map(({ node }) => node)
+    const evicted = this.#wreck.hosts.find(
+      ({ alive, cluster, node }) => !alive && this.#world.authorities.get(cluster)!.view()?.bars.includes(node),
+    )
     const [, operation, node] = step.kind === 'run' ? step.command.split(' ') : []
     if (step.kind === 'run' && (operation === 'resume' || operation === 'clear')) {
       // An operation needs the control plane.
@@ -274,6 +277,9 @@ class Judge implements Verdict {
       for (const node of on.length > 0 ? on : all) start(this.#wreck, this.#world.host(node), this.#random)
     else if (act === 'start-control-plane') this.#world.mendEdge()
     else if (act === 'fix-network') this.#wreck.mendLinks(on.length === 0 ? undefined : on)
+    // An evicted node that is off counts as given up, so a new one is advised. This world can only start the old one.
+    else if (step.kind === 'act' && step.what?.endsWith('#join-a-new-node') && evicted !== undefined)
+      start(this.#wreck, evicted, this.#random)
     else this.#fail('effective', `the advice fits no fault: ${JSON.stringify(step)}`)
   }
 

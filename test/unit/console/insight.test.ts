@@ -111,6 +111,16 @@ test('[RC3] the outage of a recovery lasts until its end', () => {
   expect([log, log.slice(1)].map((events) => switchesIn(events)[0]!.outageMs)).toEqual([30_700, null])
 })
 
+test.each([
+  [40, 40],
+  [null, null],
+  [undefined, 280],
+])('[RG11] a grant that is measured as %s has the outage %s, although its claim names 280 ms', (measured, outageMs) => {
+  const evidence = { kind: 'claim', given: { kind: 'silence', forMs: 280 } }
+  const event = { event: 'granted', why: '', who: 'c1-n2', after: {}, evidence, outageMs: measured }
+  expect(switchesIn([{ seq: 1, at: 1, event }] as never[])).toMatchObject([{ outageMs }])
+})
+
 test.each([undefined, null, 'text', 7, {}])('[MJ1] a grant is listed although its claim gives %j', (given) => {
   const event = { event: 'granted', why: '', who: 'c1-n2', after: {}, evidence: { kind: 'claim', given } }
   expect(switchesIn([{ seq: 1, at: 1, event }] as never[])).toMatchObject([{ to: 'c1-n2', outageMs: null }])
