@@ -68,6 +68,7 @@ async function falsify(page: Page, urls: RegExp, change: (text: string) => strin
 /** Goes through the dialog of an operation, and once more if the cluster has changed its sync set in between. */
 async function act(page: Page, name: string, fields: Record<string, string>, typed?: string): Promise<void> {
   const dialog = page.getByRole('dialog')
+  const outcome = fields.When === undefined ? 'Done.' : `The switchover is planned for ${fields.When.replace('T', ' ')}`
   const until = async (text: string) => {
     await dialog.getByText(text).or(dialog.getByRole('alert')).first().waitFor()
     return (await textOf(dialog)).includes(text)
@@ -79,14 +80,14 @@ async function act(page: Page, name: string, fields: Record<string, string>, typ
     if (await until('Nothing has changed yet')) {
       if (typed !== undefined) await dialog.getByLabel(`Type ${typed} to confirm`).fill(typed)
       await press(dialog, 'Do it')
-      await until('Done.')
+      await until(outcome)
     }
     const said = await textOf(dialog)
     await page.keyboard.press('Escape')
     await page.locator('dialog').waitFor({ state: 'detached' })
     return said
   }
-  await expect.poll(attempt, { timeout: 120_000 }).toContain('Done.')
+  await expect.poll(attempt, { timeout: 120_000 }).toContain(outcome)
 }
 
 describe('the pages', () => {
@@ -443,7 +444,7 @@ describe('faults while the page is open', () => {
     await expectAccessible(central, 'now-stale')
     await shows(
       page.locator('main'),
-      'The control plane is out of reach. The chain moves. Bring the control plane back',
+      /The control plane is out of reach\. The chain moves\. \(do not stop [^)]*\) Bring the control plane back/,
     )
     await go(page, 'cluster?name=c1')
     await shows(verdict(page), 'c1 cannot fail over now. Why: it needs the control plane')

@@ -39,14 +39,7 @@ async function rolesOf(cluster: string): Promise<{ master: string; standby: stri
 /** Runs a command with the token of the cluster. */
 async function operate(cluster: string, ...words: string[]): Promise<void> {
   const token = scene.write(cluster, scene.tokens[cluster]!)
-  const options = [
-    '--reason',
-    'goes to repair',
-    '--authority-url',
-    scene.network.authorityUrl,
-    '--token',
-    token,
-  ]
+  const options = ['--reason', 'goes to repair', '--authority-url', scene.network.authorityUrl, '--token', token]
   expect(await baton(...words, ...options)).toMatchObject({ status: 0 })
 }
 
@@ -170,8 +163,8 @@ test('[EL8] the dialog waits for a switchover to a frozen standby, and reports t
 
 test('[DG4] an evicted standby is to be cleared, on Now, on its cluster and in the dialog of a switchover', async () => {
   const { standby } = await rolesOf('c4')
-  await operate('c4', 'evict', standby)
-  onTestFinished(() => operate('c4', 'clear', standby))
+  await operate('c4', 'evict', standby, '--yes')
+  onTestFinished(() => operate('c4', 'clear', standby, '--yes'))
   const page = await local('now')
   await shows(card(page, 'Also needs attention'), new RegExp(`c4 cannot fail over now.*baton clear ${standby}`))
   await screenshot(page, 'now-evicted')
@@ -222,7 +215,7 @@ test('[DG4] without the control plane, Now does not advise restarting the nodes 
   const page = await local('now')
   await scene.network.stopAuthority()
   onTestFinished(() => scene.network.startAuthority())
-  await shows(verdict(page), /The control plane is out of reach.*Correct authority\.url.*do not stop c1-n1/)
+  await shows(verdict(page), /The control plane is out of reach.*do not stop c1-n1.*Correct authority\.url/)
   await screenshot(page, 'now-no-control-plane')
   expect(await textOf(page.locator('main'))).not.toMatch(/Restart|Stop c\d/)
 })

@@ -17,7 +17,8 @@ afterAll(() => browser?.close())
 async function pageOf(stale: () => string | null, overview = overviewOf()) {
   const node = await serve(({ url }, response) => {
     if (stale() !== null) response.setHeader('x-baton-stale', stale()!)
-    response.end(answerOf('c1-n1', overview, url))
+    const health = { reasons: [], warnings: overview.clusters[0]!.nodes[0]!.health }
+    response.end(url === '/health' ? JSON.stringify(health) : answerOf('c1-n1', overview, url))
   })
   const sources = new Sources({ authorityUrl: null, tokens: [], urls: [node], onlyGiven: true, credentials: {} })
   const server = await startLocalConsole({ port: 0, sources, genesis: null, report: () => undefined })

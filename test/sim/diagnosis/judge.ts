@@ -208,7 +208,9 @@ class Judge implements Verdict {
       if (nodesOf(overview.clusters).some((one) => one.node === node && one.up))
         this.#fail('complete', `${node} is dead, and is said to run`, view)
       // An evicted node may be switched off.
-      const isEvicted = overview.clusters.some(({ nodes }) => nodes.some((one) => one.node === node && one.bar?.evicted))
+      const isEvicted = overview.clusters.some(({ nodes }) =>
+        nodes.some((one) => one.node === node && one.bar?.evicted),
+      )
       if ((isMerged || view.asksControlPlane) && !isEvicted && !calledSilent(view).includes(node))
         this.#fail('complete', `${node} is dead, and is not named`, view)
     }
