@@ -17,8 +17,9 @@ afterAll(() => browser?.close())
 async function pageOf(stale: () => string | null, overview = overviewOf()) {
   const node = await serve(({ url }, response) => {
     if (stale() !== null) response.setHeader('x-baton-stale', stale()!)
-    const health = { reasons: [], warnings: overview.clusters[0]!.nodes[0]!.health }
-    response.end(url === '/health' ? JSON.stringify(health) : answerOf('c1-n1', overview, url))
+    const answer = JSON.parse(answerOf('c1-n1', overview, url))
+    if (url === '/v1/status') answer.authority = { connected: overview.controlPlaneUp }
+    response.end(JSON.stringify(answer))
   })
   const sources = new Sources({ authorityUrl: null, tokens: [], urls: [node], onlyGiven: true, credentials: {} })
   const server = await startLocalConsole({ port: 0, sources, genesis: null, report: () => undefined })
