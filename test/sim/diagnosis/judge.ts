@@ -1,6 +1,6 @@
 /** DG2, DG4, EL4: compares the diagnosis with the true faults of a seed, and follows its advice. */
 
-import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/base/ids'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import type { Step } from '@baton/shared/formats/remedy'
 import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
@@ -274,7 +274,7 @@ class Judge implements Verdict {
     if (step.kind === 'run' && (operation === 'resume' || operation === 'clear')) {
       // An operation needs the control plane.
       if (this.#world.edgeUp)
-        this.#world.authorities.get(step.cluster!)!.operate({ act: operation, node: node as NodeId })
+        this.#world.authorities.get(step.cluster as ClusterId)!.operate({ act: operation, node: node as NodeId })
     } else if (act === 'start')
       for (const node of on.length > 0 ? on : all) start(this.#wreck, this.#world.host(node), this.#random)
     else if (act === 'start-control-plane') this.#world.mendEdge()
