@@ -169,7 +169,7 @@ test('[DG4] an evicted standby is to be cleared, on Now, on its cluster and in t
   await shows(card(page, 'Also needs attention'), new RegExp(`c4 cannot fail over now.*baton clear ${standby}`))
   await screenshot(page, 'now-evicted')
   const said = await textOf(page.locator('main'))
-  expect(said).toMatch(new RegExp(`${standby} is barred from election.*First ask why.*baton clear ${standby}`))
+  expect(said).toMatch(new RegExp(`${standby} is quarantined.*First ask why.*baton clear ${standby}`))
   expect(said).not.toMatch(/by itself|docs\//)
   expect(await textOf(verdict(page))).toMatch(/goes to repair.*baton clear \S+$/)
   await go(page, 'cluster?name=c4')
