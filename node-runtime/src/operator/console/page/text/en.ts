@@ -203,7 +203,7 @@ export const en = {
     noSwitches: 'None in this part of the log.',
     change: 'Master',
     cause: 'Cause',
-    outage: 'Outage',
+    outage: 'Without a master',
     handover: 'none: handed over',
     fallback: 'ended by a fallback',
   },

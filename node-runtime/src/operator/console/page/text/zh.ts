@@ -318,7 +318,7 @@ export const zh: Dictionary = {
     noSwitches: '这部分日志中没有切换记录。',
     change: '主节点',
     cause: '起因',
-    outage: '中断时长',
+    outage: '无主节点时长',
     handover: '无：直接交接',
     fallback: '以兜底方式结束',
   },
