@@ -158,6 +158,32 @@ describe('the pages', () => {
     await shows(card(page, 'Actions'), `to ${formatAccount(to)} amount 12.50 c1/eur (1250)`)
   })
 
+  test('[API35] Ledger lists the records of a prefix in pages, and what an account holds', async () => {
+    const [asset, to] = ['c1/chf', scene.record.sender]
+    const { keyFile } = scene.network.files.owners.find(({ cluster }) => cluster === 'c1')!
+    const client = new BatonClient({ urls: [scene.node('c1-n1').files.apiAddress] })
+    const keyOf = (number: number) => `list;%/${number + 10}`
+    const actions = [
+      { kind: 'asset', asset, limit: 9_000, decimals: 2 },
+      { kind: 'issue', asset, to, amount: 750 },
+      ...Array.from({ length: 25 }, (_, number) => ({ kind: 'put', key: keyOf(number), value: MARKUP }) as const),
+    ] as const
+    await client.execute(await loadKey(keyFile), actions).finally(() => client.close())
+    const page = await local(`ledger?q=${encodeURIComponent('list;%/')}`)
+    const records = card(page, 'Records with this key prefix')
+    await shows(records, `${keyOf(19)} 1 ${MARKUP} Next page`)
+    await shows(records, 'It could leave one out.')
+    await press(page, 'Next page')
+    await shows(records, `${keyOf(24)} 1 ${MARKUP} First page`)
+    expect(await records.getByRole('link').allInnerTexts()).toEqual([20, 21, 22, 23, 24].map(keyOf))
+    // Another search begins at its own first page.
+    await page.getByRole('searchbox').fill('list;%/1')
+    await page.keyboard.press('Enter')
+    await shows(records, keyOf(0))
+    await go(page, `ledger?q=${to}`)
+    await shows(card(page, 'Holdings'), '7.50 c1/chf')
+  })
+
   test('Transaction notices when it goes in, and says when the application has refused it', async () => {
     const signed = await scene.sign({ key: 'invoice/3', value: 'late', ifVersion: 7 })
     const page = await local('transaction?id=12')

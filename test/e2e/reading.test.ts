@@ -159,6 +159,21 @@ test('[CLI12] baton export writes the same records as CSV and JSON lines, also v
   expect(values).toEqual([FORMULA, '应收'])
 })
 
+test('[API35] a list joins stored records with those just written, and continues at another node', async () => {
+  const write = (...names: readonly string[]) =>
+    client.execute(
+      ann.pair,
+      names.map((name) => ({ kind: 'put', key: `receivable/${name}`, value: 'x' }) as const),
+    )
+  const { height } = await write('', 'A', '🧾')
+  const first = await client.records('receivable/', { limit: 3, minHeight: height })
+  const later = { after: first.next, minHeight: (await write('0', 'A', '\uffff')).height }
+  const second = await network.client(['c2-n1']).records('receivable/', later)
+  expect([...first.records, ...second.records].map(({ key }) => key)).toEqual(
+    ['', 'A', 'AR_1', 'ARx1', '\uffff', '🧾'].map((name) => `receivable/${name}`),
+  )
+})
+
 test('[API2] a wrong range or search is refused at once, with what is possible', async () => {
   const { apiAddress } = network.files.nodes[0]!
   const refusals: readonly (readonly [string, number, RegExp])[] = [

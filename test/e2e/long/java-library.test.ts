@@ -24,6 +24,7 @@ import { LIBRARY, MAVEN_MS, maven } from '../../support/java/maven.ts'
 import { CLUSTERS, provenChangesOf } from '../../support/samples/signed-chain.ts'
 import { type Call, lyingTo, pathsOf } from '../../unit/client/lies.ts'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from '../../unit/client/proving-node.ts'
+import { inKeyOrder, ODD_KEYS, ODD_PREFIXES, writeRecords } from '../../unit/client/records.ts'
 import { Cases } from '../../verifier/cases.ts'
 
 const [java, node] = await Promise.all([startJava(), provingNode()])
@@ -154,6 +155,41 @@ test('[API21, API31] whatever a node says, a read returns the truth or fails', a
   await lying.inEachField(2)
   await lying.inAnyField(500)
 }, 600_000)
+
+test('[API35] it lists the same pages as the node, and takes no changed entry', async () => {
+  const own = await provingNode()
+  onTestFinished(own.stop)
+  await sellInvoice(own)
+  const named = (prefix: string, length: number) => Array.from({ length }, (_, number) => `${prefix}${number}`)
+  const [many, large] = [named('many/ +%;🧾', 150), named('large/', 10)]
+  await writeRecords(own, [...ODD_KEYS, ...many])
+  await writeRecords(own, large, 'x'.repeat(32 * 1024))
+  const all = inKeyOrder(['invoice/1', 'invoice/10', ...ODD_KEYS, ...many, ...large])
+  const client = await clientOf([own.liar.url], { genesis: own.genesis, retryForMs: 0 })
+  for (const of of [...ODD_PREFIXES, 'many/', 'large/']) {
+    const keys: string[] = []
+    let after: string | undefined
+    do {
+      const page = await client.call('records', { of, after })
+      const { records, next } = await own.read((other) => other.records(of, { after }))
+      expect(page).toEqual(withoutNulls({ entries: records.map(({ key, ...rest }) => [key, rest]), next }))
+      keys.push(...records.map(({ key }) => key))
+      after = page.next
+    } while (after !== undefined)
+    expect(keys).toEqual(all.filter((one) => one.startsWith(of)))
+  }
+  expect(await client.call('holdings', { of: HEIR.publicKey })).toEqual({ entries: [['c1/eur', 303]] })
+  for (const empty of [{ of: BUYER.publicKey }, { of: HEIR.publicKey, after: 'c1/eur' }])
+    expect(await client.call('holdings', empty)).toEqual({ entries: [] })
+  await expect(client.call('records', { of: 'a', after: 'b' })).rejects.toMatchObject({
+    type: 'IllegalArgumentException',
+  })
+  own.liar.lie = (_, body) => {
+    if (body.reads) body.reads.entries[0].value = body.reads.entries[1].value
+    return body
+  }
+  await expect(client.call('records', { of: 'invoice/' })).rejects.toMatchObject({ type: 'NotProvenException' })
+})
 
 describe('reads', () => {
   const path = 'record/old'

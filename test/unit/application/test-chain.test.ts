@@ -41,6 +41,13 @@ test('[LE37] own actions share a transaction with those of the ledger, and all t
   expect(chain.send(ann, call('constructor'))).toMatchObject({ code: 'UNKNOWN_ACTION' })
 })
 
+test('[API35] a module that passes its other queries to the ledger has its lists', async () => {
+  const chain = await testChain(join(SAMPLE, 'shipments-1.mjs'))
+  const puts = ['a/2', 'a/1', 'a/3', 'b'].map((key) => ({ kind: 'put', key, value: 'v' }) as const)
+  chain.send(chain.key('ann'), puts)
+  expect(chain.query('records;after=a%2F1/a/')).toMatchObject({ records: [{ key: 'a/2' }, { key: 'a/3' }], next: null })
+})
+
 test.each([
   ['text', 'a', 1],
   ['integer', -1, '1'],

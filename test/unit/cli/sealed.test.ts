@@ -82,6 +82,9 @@ test('[SE4] each row is sealed for its own readers, once, and its text is in no 
   })
   await expect(shown('record', 'invoice/2', 'buyer')).rejects.toMatchObject({ refusal: 'NOT_A_READER' })
   expect((await shown('history', 'invoice/2', 'seller')).versions).toMatchObject([{ value: text(2), sealed: 'opened' }])
+  const listed = (await shown('records', 'invoice/', 'buyer')).records
+  expect(listed).toMatchObject([{ value: text(1) }, ...Array(3).fill({ sealed: 'NOT_A_READER' })])
+  expect(JSON.stringify([listed.slice(1), await client.records('invoice/')])).not.toContain('confidential')
 
   const progress = readFileSync(at('invoices.csv.progress'), 'utf8')
   const unsigned = [...progress.matchAll(/"unsigned":"(.+?)"/g)].map(([, bytes]) => Buffer.from(bytes!, 'base64url'))

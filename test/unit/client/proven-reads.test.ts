@@ -201,6 +201,8 @@ describe('an own application', () => {
       code: 'BAD_REQUEST',
       remedy: expect.stringContaining('`application`'),
     })
+    // It stores no record, and the ledger's list shows nothing of its own entries.
+    expect(await own.read((client) => client.records(''), { application })).toMatchObject({ records: [], next: null })
     const many = Array.from({ length: LIMITS.provenEntries + 1 }, (_, number) => number)
     await expect(proven(`lengths/${many}`)).rejects.toMatchObject(NOT_PROVEN)
     own.liar.lie = (_, body) => (body.reads ? { ...body, reads: { ...body.reads, entries: [] } } : body)

@@ -90,6 +90,8 @@ public final class Driver {
         Proven<?> proven = client.read(query);
         yield new Proven<>(Shown.answer(given.get("path").text(), proven.value()), proven.height(), proven.time(), proven.stale());
       }
+      case "records" -> listed(client.read(Query.records(given.get("of").text(), given.get("after").orNull(Value::text))).value());
+      case "holdings" -> listed(client.read(Query.holdings(given.get("of").key(), given.get("after").orNull(Value::text))).value());
       case "publish" -> client.sealedRecords().publish(signerIn(given), readingKeyIn(given), given.get("label").orNull(Value::text));
       case "opened" -> client.sealedRecords().read(given.get("record").text(), readingKeyIn(given));
       case "reseal" -> client.sealedRecords().reseal(signerIn(given), given.get("record").text(), given.get("readers").list(64, Value::text), readingKeyIn(given));
@@ -105,6 +107,11 @@ public final class Driver {
       case "verify" -> given.list(Integer.MAX_VALUE, one -> Ed25519.verifies(one.at(0).bytes(), one.at(1).bytes(), one.at(2).bytes()));
       default -> throw new IllegalArgumentException(name);
     };
+  }
+
+  /** As pairs, because a JSON object would lose the order. */
+  private static Object listed(Query.Listing<?> page) {
+    return Map.of("entries", page.entries().entrySet().stream().map(one -> List.of(one.getKey(), one.getValue())).toList(), "next", Optional.ofNullable(page.next()));
   }
 
   private static Signer signerIn(Value given) throws IOException {
