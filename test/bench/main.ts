@@ -14,6 +14,7 @@
  *     npm run bench -- --only backup --blocks 200000 --records 1000000
  *     npm run bench -- --only roll-forward --blocks 10000 --records 500000
  *     npm run bench -- --only large-state --records 1000000 --large-records 40000000 --seconds 60
+ *     npm run bench -- --only reads --records 1000000 --runs 5
  *     npm run bench -- --only cometbft --runs 10
  *     npm run bench -- --only cometbft-faults --fault-minutes 60 --fault-preset metro
  *     npm run bench -- --only beside-cometbft,beside-cometbft-16,beside-etcd --runs 5

@@ -28,6 +28,7 @@ import { measureBesideCometbft, measureBesideEtcd, measureBesideManyCometbft } f
 import { measurePressure } from './pressure.ts'
 import { measureProvenReads } from './proven-reads.ts'
 import { carriesAsMuchAsRelease, measureRateAgainstRelease, rateAgainstReleaseRows } from './rate-against-release.ts'
+import { measureReads, readRows } from './reads.ts'
 import { measureRegistry } from './registry/measure.ts'
 import { measureRestore } from './registry/restore.ts'
 import { measureRelay } from './relay.ts'
@@ -162,6 +163,7 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
     async () => measureVerifiers(),
     (all) => all.map(rows.verifierRow),
   ),
+  reads: part(({ chain, runs }) => measureReads(chain.records, runs), readRows),
   'large-state': part(async ({ chain, largeRecords, rate: { load } }) => {
     return [
       await measureLargeState(chain.records, load.seconds),

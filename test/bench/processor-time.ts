@@ -13,9 +13,14 @@ export function mainThreadMs(pid: number): number {
   return msIn(`/proc/${pid}/task/${pid}/stat`)
 }
 
-/** NaN on other systems than Linux. */
-function msIn(path: string): number {
+/** Counts only the child processes that have ended. */
+export function childrenMs(pid: number): number {
+  return msIn(`/proc/${pid}/stat`, 13)
+}
+
+/** NaN on other systems than Linux. @param user the field with the user time, which the system time follows */
+function msIn(path: string, user = 11): number {
   if (process.platform !== 'linux') return Number.NaN
   const fields = readFileSync(path, 'utf8').split(') ').at(-1)!.split(' ')
-  return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
+  return (Number(fields[user]) + Number(fields[user + 1])) * MS_PER_TICK
 }
