@@ -8,6 +8,8 @@ import type { Asset, BatonClient, Holding, RecordEntry } from '../../../node-run
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
+import { createMemoryService } from '../api/memory-service.ts'
+import { startApi } from '../api/start-api.ts'
 import { runBaton } from '../cli/run-baton.ts'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from './proving-node.ts'
 import { inKeyOrder, ODD_KEYS, ODD_PREFIXES, writeRecords } from './records.ts'
@@ -144,6 +146,20 @@ test('[API36] only a client with genesis notices a false value, and can limit th
   const fresh = (client: BatonClient) => client.record('invoice/1', { maxAgeMs: 1 })
   await expect(node.read(fresh)).rejects.toMatchObject(NOT_PROVEN)
   await expect(node.read(fresh, plain as object)).rejects.toMatchObject({ code: 'BAD_REQUEST' })
+})
+
+test('[API25, API36] a typed read takes a stale answer only if its call allows that', async () => {
+  const reports = { report: () => {}, refused: () => {}, stale: () => 'cut-off' }
+  const api = await startApi(createMemoryService(), { listen: { host: '127.0.0.1', port: 0 }, ...reports })
+  onTestFinished(() => api.stop(0))
+  const told: string[] = []
+  const urls = [`127.0.0.1:${api.address.port}`]
+  const options = { urls, genesis: undefined, onStale: ({ stale }: Json) => told.push(stale) }
+  await node.read(async (client) => {
+    await expect(client.record('a')).rejects.toMatchObject({ code: 'STALE' })
+    await client.record('a', { allowStale: true })
+  }, options as object)
+  expect(told).toEqual(['cut-off'])
 })
 
 test('[API35] the API names the height of a page, proves each entry, and refuses a wrong path', async () => {
