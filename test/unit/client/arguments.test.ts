@@ -126,12 +126,23 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   status: [],
   nodes: [],
   health: [],
+  record: ['a'],
+  balance: [KEY, 'c1/eur'],
+  asset: ['c1/eur'],
+  signatures: ['a'],
+  proposal: [HASH_A],
+  guardian: [KEY],
+  records: ['a'],
+  holdings: [KEY],
 }
 
 describe('arguments and options', () => {
   test('[API17] the table has every call', () => {
-    const all = [...Object.keys(CALLS), 'constructor', 'masters', 'close']
-    expect(Object.getOwnPropertyNames(BatonClient.prototype).sort()).toEqual(all.sort())
+    const all = [...Object.keys(CALLS), 'constructor', 'masters', 'close', 'read']
+    const names = [BatonClient, Object.getPrototypeOf(BatonClient)].flatMap((one) =>
+      Object.getOwnPropertyNames(one.prototype),
+    )
+    expect(new Set(names)).toEqual(new Set(all))
   })
 
   test.each(Object.entries(CALLS))('[API17] %s refuses each wrong argument and option', async (name, right) => {
