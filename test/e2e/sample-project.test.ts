@@ -91,6 +91,32 @@ test('[API33] @baton/client has no dependency, and is below 5 MB', () => {
   expect(globSync(`${installed}/**`).reduce((sum, file) => sum + statSync(file).size, 0)).toBeLessThan(5e6)
 })
 
+test('[API33] @baton/client names the versions of Node that it needs', () => {
+  const { engines } = JSON.parse(readFileSync(join(project, 'node_modules/@baton/client/package.json'), 'utf8'))
+  expect(engines).toEqual({ node: manifest.engines.node })
+})
+
+/** Jest resolves without `module-sync`, and runs CommonJS in a context with a copy of `process`. With jsdom, it resolves for a browser. */
+test.each(['node', 'browser'])('[API33] the libraries load in a sandbox as in Jest, for %s', async (condition) => {
+  const program = `const [{ readFileSync }, { resolve }, vm] = ['fs', 'path', 'vm'].map(require)
+    const pick = (to) => typeof to === 'string' ? to : pick(Object.entries(to).find(([key]) => ['${condition}', 'require', 'default'].includes(key))[1])
+    function load(name, path) {
+      const [root, module] = [resolve('node_modules/@baton', name), {}]
+      const file = resolve(root, pick(require(root + '/package.json').exports[path]))
+      const builtIn = (name) => process.getBuiltinModule(name)
+      vm.runInNewContext(readFileSync(file, 'utf8'), { module, require: builtIn, __filename: file, process: {} })
+      return module.exports
+    }
+    const [client, application, testing] = ['./client', './application', './testing'].map((path) => load('node', path))
+    const signer = (pair) => ({ network: 'test', pair })
+    const alone = load('client', '.')
+    alone.generateKeyPair().then((pair) => alone.signPut(signer(pair), { key: 'a', value: '1' })).then(({ id }) =>
+      console.log(id.length, typeof client.BatonClient, typeof application.defineAction, typeof testing.testNetwork))`
+  expect(await outputOf(process.execPath, ['--input-type=commonjs', '-e', program])).toBe(
+    '64 function function function\n',
+  )
+})
+
 test('[API33] the types of @baton/client need none of Node', async () => {
   writeFileSync(join(project, 'page.ts'), "export * from '@baton/client'")
   const compilerOptions = { strict: true, noEmit: true, module: 'preserve', lib: ['es2023', 'dom'], types: [] }

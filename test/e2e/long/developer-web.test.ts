@@ -1,14 +1,11 @@
 /** The web file of the client in workerd without Node's modules, and in Chromium behind one origin. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { createServer, request as forward } from 'node:http'
+import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { pipeline, Readable } from 'node:stream'
-import { build, type Plugin } from 'esbuild'
-import { Miniflare } from 'miniflare'
+import { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { writeClientBundles } from '../../../node-runtime/scripts/library-bundles.ts'
 import {
   type BatonClientOptions,
   importReadingKey,
@@ -18,6 +15,7 @@ import {
 import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 import { type TestNetwork, testNetwork } from '../../../node-runtime/src/trial/testing/index.ts'
 import { launch } from '../../console/browser.ts'
+import { inWorkerd, passOn, postInPage, webProgram } from '../../support/e2e/web-platforms.ts'
 import type { Scenes } from '../../support/e2e/web-program.ts'
 
 let net: TestNetwork
@@ -29,13 +27,8 @@ let openAnswers = 0
 const proxy = createServer(async (request, response) => {
   const [, name, path] = /^\/([^/]*)(.*)/.exec(request.url!)!
   const node = net.nodes.find((one) => one.name === name)
-  if (node !== undefined) {
-    const onward = forward(node.url + path, { method: request.method, headers: request.headers }, (answer) =>
-      pipeline(answer, response.writeHead(answer.statusCode!, answer.headers), () => undefined),
-    )
-    request.pipe(onward).on('error', () => (response.headersSent ? response.destroy() : response.writeHead(502).end()))
-    response.on('close', () => onward.destroy())
-  } else if (name === 'kill' || name === 'freeze') {
+  if (node !== undefined) passOn(request, response, node.url + path)
+  else if (name === 'kill' || name === 'freeze') {
     await net.heal()
     await (await net.master('c1'))[name]()
     response.end()
@@ -56,15 +49,7 @@ const proxy = createServer(async (request, response) => {
 
 beforeAll(async () => {
   net = await testNetwork()
-  await writeClientBundles(net.folder)
-  const web: Plugin = {
-    name: 'web',
-    setup: ({ onResolve }) =>
-      onResolve({ filter: /client\/index\.ts$/ }, () => ({ path: join(net.folder, 'client-web.js') })),
-  }
-  const entryPoints = [join(import.meta.dirname, '../../support/e2e/web-program.ts')]
-  program = (await build({ entryPoints, bundle: true, format: 'esm', write: false, plugins: [web] })).outputFiles[0]!
-    .text
+  program = await webProgram(join(import.meta.dirname, '../../support/e2e/web-program.ts'), net.folder)
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   origin = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
 })
@@ -80,16 +65,7 @@ interface Platform {
 }
 
 async function workerd(): Promise<Platform> {
-  const manifest = { mainModule: 'index.js', modules: { 'index.js': { type: 'esm', contents: program } } } as const
-  // Later dates may turn `nodejs_compat` on.
-  const workers = [{ config: { name: 'program', compatibilityDate: '2025-01-01', manifest } }]
-  const miniflare = new Miniflare({
-    host: '127.0.0.1',
-    cf: false,
-    telemetry: { enabled: false },
-    enableDevRegistry: false,
-    workers,
-  })
+  const miniflare = inWorkerd(program)
   const url = await miniflare.ready
   return {
     urls: net.urls,
@@ -104,10 +80,7 @@ async function chromium(): Promise<Platform> {
   await page.goto(origin)
   return {
     urls: net.nodes.map(({ name }) => `${origin}/${name}`),
-    post: (body) =>
-      page.evaluate(
-        `import('/program.js').then((program) => program.default.fetch(new Response(${JSON.stringify(body)}))).then((answer) => answer.text())`,
-      ),
+    post: (body) => postInPage(page, body),
     async close() {
       expect(await page.pageErrors().finally(() => browser.close())).toEqual([])
     },
