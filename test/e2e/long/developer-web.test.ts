@@ -113,7 +113,7 @@ describe.each(Object.entries({ workerd, chromium }))('in %s', (name, start) => {
   test.each([
     ['flood', 60_000, /more than \d+ bytes/],
     ['stall', 1_000, /took too long/],
-    ['moved', 60_000, /^UNREACHABLE/],
+    ['moved', 60_000, /^UNREACHABLE.*redirect/],
   ])('[API33, LM10] an answer that is endless or leads elsewhere is dropped: %s', async (way, attemptMs, why) => {
     expect(await play('nodes', { urls: [`${origin}/${way}`], attemptMs, retryForMs: 0 })).toMatch(why)
     await expect.poll(() => openAnswers).toBe(0)
@@ -143,6 +143,10 @@ describe.each(Object.entries({ workerd, chromium }))('in %s', (name, start) => {
     const { issuer, jwt, outcome } = await play('revoked')
     expect(outcome).toMatch(/revoked/i)
     await expect(verifyCredential(net.client, jwt, { issuer })).rejects.toThrow(/revoked/i)
+  })
+
+  test('[API37] eight subscriptions do not starve writes, and each yields all of them', async () => {
+    expect(await play('subscribers')).toEqual(Array(8).fill(8))
   })
 
   test('[API33] writes, a subscription and a proven read outlast a killed and a frozen master', async () => {

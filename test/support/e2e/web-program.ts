@@ -12,6 +12,7 @@ interface Given {
 }
 
 const PUT = { kind: 'put', key: 'a', value: '1' } as const
+const SUBSCRIPTIONS = 8
 const outcomeOf = (work: () => unknown) =>
   Promise.resolve()
     .then(work)
@@ -33,6 +34,20 @@ const SCENES = {
     await blocks.return()
     const { value } = await client.provenQuery(`record/${key}`, { minHeight: written.at(-1)!.height })
     return { value, executed: seen.flatMap(({ executed }) => executed).length }
+  },
+  /** Each subscription writes while it handles its first block, and then waits for the blocks of all these writes. */
+  async subscribers(client, pair, { name }) {
+    const { height: from } = await client.execute(pair, { ...PUT, key: `${name}/first` })
+    const subscriptions = Array.from({ length: SUBSCRIPTIONS }, () => client.subscribe({ from }))
+    await Promise.all(subscriptions.map((blocks) => blocks.next()))
+    await Promise.all(subscriptions.map((_, at) => client.execute(pair, { ...PUT, key: `${name}/${at}` })))
+    return Promise.all(
+      subscriptions.map(async (blocks) => {
+        const ids: string[] = []
+        while (ids.length < SUBSCRIPTIONS) ids.push(...(await blocks.next()).value!.executed.map(({ id }) => id))
+        return new Set(ids).size
+      }),
+    )
   },
   refusals: (_client, _pair, { options }) =>
     Promise.all([

@@ -5,7 +5,7 @@ import type { Condition, SilenceWatch } from '../../../node-runtime/src/client/s
 const nodeThatIs = (condition: Condition) => ({ condition }) as SilenceWatch
 
 function placesFor(count: number) {
-  const places = new Places(count)
+  const places = new Places(count, true)
   const [granted, evicted] = [[] as string[], [] as string[]]
   const takers = new Map<string, Taker>()
   function ask(node: SilenceWatch, ...names: string[]): void {

@@ -24,7 +24,14 @@ let origins = 0
 /** Three nodes behind a new origin. As in a browser, a request waits until one of six connections is free. */
 function platform() {
   const origin = `https://127.0.0.1:${++origins}`
-  const state = { tip: 0, subrequests: Infinity, frozen: new Set<string>(), asked: [] as string[], mostOpen: 0 }
+  const state = {
+    tip: 0,
+    subrequests: Infinity,
+    frozen: new Set<string>(),
+    distant: '',
+    asked: [] as string[],
+    mostOpen: 0,
+  }
   const open = new Set<object>()
   const mock = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
     if (state.asked.length >= state.subrequests) throw new Error('Too many subrequests.')
@@ -34,7 +41,7 @@ function platform() {
     while (open.size >= CONNECTIONS) await unlessAborted(sleep(1), signal)
     state.mostOpen = Math.max(state.mostOpen, open.add(signal).size)
     signal.addEventListener('abort', () => open.delete(signal))
-    do await unlessAborted(sleep(ANSWER_MS), signal)
+    do await unlessAborted(sleep(node === state.distant ? 10 * ANSWER_MS : ANSWER_MS), signal)
     while (state.frozen.has(node))
     if (!pathname.endsWith('/stream')) {
       open.delete(signal)
@@ -99,16 +106,19 @@ test('[API37] questions to a frozen standby do not starve a write', async () => 
   expect(await client.submit(BYTES, { signal: AbortSignal.timeout(15_000) })).toMatchObject({ node: 'n1' })
 })
 
-test('[API37] later clients skip a silent node, and use it again when it is back', async () => {
-  const web = platform()
-  web.frozen.add('n1')
-  expect(await web.nodeOfNewClient()).toBe('n2')
-  web.asked.length = 0
-  expect([await web.nodeOfNewClient(), await web.nodeOfNewClient()]).toEqual(['n2', 'n2'])
-  expect(web.asked).not.toContain('/n1/v1/status')
-  web.frozen.clear()
-  await expect.poll(web.nodeOfNewClient).toBe('n1')
-})
+test.each(['n2', 'n1'])(
+  '[API37] later clients skip a silent n1, and use it again when it is back; %s is distant',
+  async (distant) => {
+    const web = Object.assign(platform(), { distant })
+    web.frozen.add('n1')
+    expect(await web.nodeOfNewClient()).toBe('n2')
+    web.asked.length = 0
+    expect([await web.nodeOfNewClient(), await web.nodeOfNewClient()]).toEqual(['n2', 'n2'])
+    expect(web.asked).not.toContain('/n1/v1/status')
+    web.frozen.clear()
+    await expect.poll(web.nodeOfNewClient, { timeout: 45_000 }).toBe('n1')
+  },
+)
 
 test.each([
   ['wait for a block', 0],
