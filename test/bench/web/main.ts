@@ -144,7 +144,7 @@ async function measureWebMemory() {
     env: { READER: { type: 'durable-object', worker: 'program', exportName: 'Reader' } },
     exports: { Reader: { type: 'durable-object', storage: 'sqlite', unsafePreventEviction: true } },
   }
-  const inspectorPort = await freePorts(1)
+  const inspectorPort = (await freePorts(1))[0]!
   const url = await stack.adopt(inWorkerd(toObject, config, { inspectorPort }), (one) => one.dispose()).ready
   const body = JSON.stringify({ url: node.url, count: REQUESTS.atOnce })
   const figures = []
@@ -158,7 +158,7 @@ async function measureWebMemory() {
       const answer = await fetch(url, { method: 'POST', body })
       if (!answer.ok) throw new Error(await answer.text())
     }
-    figures.push({ requests, ...(await heapAt(`ws://127.0.0.1:${inspectorPort}/program`)) })
+    figures.push({ requests, ...(await heapAt(`ws://127.0.0.1:${inspectorPort}/core:user:program`)) })
   }
   return figures
 }
