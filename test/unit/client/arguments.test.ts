@@ -1,11 +1,13 @@
 /** The library refuses wrong arguments before it signs or sends anything. */
 
+import { runInNewContext } from 'node:vm'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { readActions } from '../../../node-runtime/src/client/action.ts'
 import * as library from '../../../node-runtime/src/client/index.ts'
+import { signWith } from '../../../node-runtime/src/setup/identity/signing-key.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { GENESIS, HASH_A, NETWORK, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { createMemoryService } from '../api/memory-service.ts'
@@ -96,6 +98,12 @@ describe('actions', () => {
       { seed: seedOr(17) },
     )
   })
+})
+
+test("[API33] an external key may return the bytes of a test runner's realm", async () => {
+  const signature = await signWith(OUTSIDER, BYTES)
+  const sign = async () => runInNewContext('Uint8Array').from(signature)
+  expect([...(await signWith({ publicKey: KEY, sign }, BYTES))]).toEqual([...signature])
 })
 
 /** Right arguments of each call that has options, without these. */

@@ -15,7 +15,7 @@ const YEAR_2096 = 4e12
 
 test.each([
   ['goes on after a block with the token of a continuation', 2, YEAR_2096, 'the connection closed'],
-  ['ends after a block with a lower token', 3, 0, 'block 500 of this subscription is given up'],
+  ['ends after a block with a lower token', 3, 0, 'block 500 of this subscription is rolled back'],
 ])('[RC5] a subscription %s', async (_what, epoch, time, end) => {
   const continuations = [await provenChangesOf(genesis).continueFrom(0, { epoch, time })]
   const votes = [

@@ -147,6 +147,12 @@ test('[API37, API24] a polled subscription yields every block once, also when it
   expect(await heights).toEqual([1, 2, 3, 4, 5, 6])
 })
 
+test('[API37] a polled subscription that is far behind yields every block once', async () => {
+  const web = Object.assign(platform(), { tip: 70 })
+  await take(web.newClient().subscribe({ from: 70 }), 1)
+  expect(await take(web.newClient().subscribe({ from: 1 }), 70)).toEqual(Array.from({ length: 70 }, (_, at) => at + 1))
+})
+
 test('[API38] the limit of subrequests ends a call and a subscription with that cause', async () => {
   const client = Object.assign(platform(), { subrequests: 0 }).newClient()
   const error = { code: 'UNREACHABLE', message: expect.stringContaining('limit of subrequests') }
