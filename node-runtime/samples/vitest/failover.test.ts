@@ -7,5 +7,5 @@ test('a record survives its master', { timeout: 60_000 }, async () => {
   const old = await net.master('c1')
   await old.kill()
   expect((await net.master('c1')).name).not.toBe(old.name)
-  expect((await net.client.provenQuery('record/a', { minHeight: height })).value).toMatchObject({ value: '1' })
+  expect(await net.client.record('a', { minHeight: height })).toMatchObject({ value: '1' })
 })

@@ -1,11 +1,13 @@
 /** The library refuses wrong arguments before it signs or sends anything. */
 
+import { runInNewContext } from 'node:vm'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { readActions } from '../../../node-runtime/src/client/action.ts'
 import * as library from '../../../node-runtime/src/client/index.ts'
+import { signWith } from '../../../node-runtime/src/setup/identity/signing-key.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { GENESIS, HASH_A, NETWORK, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { createMemoryService } from '../api/memory-service.ts'
@@ -98,6 +100,12 @@ describe('actions', () => {
   })
 })
 
+test("[API33] an external key may return the bytes of a test runner's realm", async () => {
+  const signature = await signWith(OUTSIDER, BYTES)
+  const sign = async () => runInNewContext('Uint8Array').from(signature)
+  expect([...(await signWith({ publicKey: KEY, sign }, BYTES))]).toEqual([...signature])
+})
+
 /** Right arguments of each call that has options, without these. */
 const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   submit: [BYTES],
@@ -126,12 +134,23 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   status: [],
   nodes: [],
   health: [],
+  record: ['a'],
+  balance: [KEY, 'c1/eur'],
+  asset: ['c1/eur'],
+  signatures: ['a'],
+  proposal: [HASH_A],
+  guardian: [KEY],
+  records: ['a'],
+  holdings: [KEY],
 }
 
 describe('arguments and options', () => {
   test('[API17] the table has every call', () => {
-    const all = [...Object.keys(CALLS), 'constructor', 'masters', 'close']
-    expect(Object.getOwnPropertyNames(BatonClient.prototype).sort()).toEqual(all.sort())
+    const all = [...Object.keys(CALLS), 'constructor', 'masters', 'close', 'read']
+    const names = [BatonClient, Object.getPrototypeOf(BatonClient)].flatMap((one) =>
+      Object.getOwnPropertyNames(one.prototype),
+    )
+    expect(new Set(names)).toEqual(new Set(all))
   })
 
   test.each(Object.entries(CALLS))('[API17] %s refuses each wrong argument and option', async (name, right) => {

@@ -173,7 +173,7 @@ export class TransactionIndex {
     if (this.#open === null || !this.#open.isOfThisChain) return false
     const { file, indexed } = this.#open
     // An index that begins later lacks the effects of approvals whose proposals came before.
-    if (indexed.first > 1 || height > indexed.height) return false
+    if (Math.max(indexed.first, firstBlock(this.#ports.reader)) > 1 || height > indexed.height) return false
     const start = numberOf({ height, index: 0 })
     try {
       for (let before = numberOf({ height: (height + 1) as Height, index: 0 }); before > start;) {
