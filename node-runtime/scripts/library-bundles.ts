@@ -66,7 +66,8 @@ async function write(
 
 /** Jest runs CommonJS in a sandbox that cannot load an ES module. The loader of Node, outside that sandbox, can. */
 function writeForJest(folder: string, name: string): void {
-  const loader = "require('node:vm').runInThisContext('process').getBuiltinModule('node:module').createRequire(__filename)"
+  const loader =
+    "require('node:vm').runInThisContext('process').getBuiltinModule('node:module').createRequire(__filename)"
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, `${name}.cjs`), `module.exports = ${loader}('./${name}.js')\n`)
 }
@@ -76,7 +77,9 @@ export function writeClientBundles(folder: string) {
   writeForJest(folder, 'client')
   return Promise.all([
     // A CommonJS bundle has no `import.meta`, and undici requires only Node's own modules.
-    write(CLIENT_ENTRY, join(folder, 'client.js'), { banner: { js: `const require = process.getBuiltinModule;${OWN_BYTES}` } }),
+    write(CLIENT_ENTRY, join(folder, 'client.js'), {
+      banner: { js: `const require = process.getBuiltinModule;${OWN_BYTES}` },
+    }),
     write(CLIENT_ENTRY, join(folder, 'client-web.js'), {
       platform: 'browser',
       target: 'es2023',

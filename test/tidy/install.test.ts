@@ -101,19 +101,23 @@ describe('install-if-needed', () => {
   test.each([
     ['20.19.0', { status: 1, stderr: expect.stringContaining('give the same command again') }],
     ['22.0.0', { status: 0, stderr: '' }],
-  ])('for the wrangler of Node %s, installs, and asks for the same command again if that is too old', (version, first) => {
-    const script = 'node-runtime/scripts/install-if-needed.mjs'
-    expect(manifest.scripts['prebuild:console']).toBe(`node ${script} --for-wrangler`)
-    cpSync(join(ROOT, script), join(root, script))
-    const own = `node_modules/node-${process.platform}-${process.arch}/bin`
-    const npm = `#!/bin/sh\nmkdir -p ${own}\ntouch ${own}/node\necho '${JSON.stringify(INSTALLED)}' > node_modules/.package-lock.json\n`
-    writeFileSync(join(root, 'npm'), npm, { mode: 0o755 })
-    const env = { PATH: `${root}:${process.env.PATH}` }
-    const asNode = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`
-    const run = () => spawnSync(process.execPath, [asNode, join(root, script), '--for-wrangler'], { encoding: 'utf8', env })
-    expect(run()).toMatchObject(first)
-    expect(run()).toMatchObject({ status: 0, stderr: '' })
-  })
+  ])(
+    'for the wrangler of Node %s, installs, and asks for the same command again if that is too old',
+    (version, first) => {
+      const script = 'node-runtime/scripts/install-if-needed.mjs'
+      expect(manifest.scripts['prebuild:console']).toBe(`node ${script} --for-wrangler`)
+      cpSync(join(ROOT, script), join(root, script))
+      const own = `node_modules/node-${process.platform}-${process.arch}/bin`
+      const npm = `#!/bin/sh\nmkdir -p ${own}\ntouch ${own}/node\necho '${JSON.stringify(INSTALLED)}' > node_modules/.package-lock.json\n`
+      writeFileSync(join(root, 'npm'), npm, { mode: 0o755 })
+      const env = { PATH: `${root}:${process.env.PATH}` }
+      const asNode = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`
+      const run = () =>
+        spawnSync(process.execPath, [asNode, join(root, script), '--for-wrangler'], { encoding: 'utf8', env })
+      expect(run()).toMatchObject(first)
+      expect(run()).toMatchObject({ status: 0, stderr: '' })
+    },
+  )
 })
 
 test('a global installation from git advises only the packed file, because npm 12 refuses a git URL', () => {

@@ -205,7 +205,16 @@ test.each([
   await init()
   const url = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
   const usual = { config: join(path, 'out/nodes/n1/baton.toml'), host: 'd.example.org', out: join(path, 'next'), url }
-  await expect(replaceArbiterNode(node as NodeId, { ...usual, ...options, genesis: '', cluster: 'validator', reason: 'lost', yes: true })).rejects.toThrow(why)
+  await expect(
+    replaceArbiterNode(node as NodeId, {
+      ...usual,
+      ...options,
+      genesis: '',
+      cluster: 'validator',
+      reason: 'lost',
+      yes: true,
+    }),
+  ).rejects.toThrow(why)
   expect(existsSync(join(path, 'next'))).toBe(false)
 })
 
