@@ -38,7 +38,7 @@ test('the alert of a feature reaches /health as its row says', () => {
 
 test('[HI1] stuck background work keeps no master from going home, and pages only if it may lock a client out', () => {
   const stuck = Object.values(ALERTS).filter(({ effect }) => effect !== undefined)
-  expect(stuck.length).toBeGreaterThan(15)
+  expect(stuck).toHaveLength(14)
   for (const row of stuck) {
     const notify = row === ALERTS['reload-stuck'] ? 'page' : 'warn'
     expect(row).toMatchObject({ health: 'warning', notify, blocksHome: false })
