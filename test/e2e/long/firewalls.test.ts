@@ -14,7 +14,7 @@ test('[RL7, RL8] the page makes a network with closed members, prints their rule
   )
   await reader.done(`npm install -g ./${tarball.trim().split('\n').at(-1)}`)
   await reader.follow('docs/network/firewalls.md', [
-    { command: 'baton network firewall', shows: /It only dials[\s\S]*out +c3 +relay2.example.org:7400 +a relay/ },
+    { command: 'baton network firewall', shows: /It is outbound-only[\s\S]*out +c3 +relay2.example.org:7400 +a relay/ },
     { command: 'baton relay write', shows: /no secret/ },
   ])
   const health = () => fetch('http://127.0.0.1:7401/health').then((answer) => answer.json(), String)

@@ -17,7 +17,7 @@ const DEFECTS: readonly Mutant[] = [
       'else writeRecords(step, records.head, bytes, written, request)',
       `else {
         const { series, total } = writeRecords(step, records.head, bytes, written)
-        step.send.push({ kind: 'recordsHeld', token: guard.token, request, series, total, upTo: written.index })
+        step.send.push({ kind: 'recordsHeld', token: step.state.guard.token, request, series, total, upTo: written.index })
       }`,
       FAILOVERS,
     ),

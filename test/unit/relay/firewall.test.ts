@@ -68,7 +68,7 @@ test('[RL8] the command needs no key of the node, and fails if it cannot read th
   await make({ dialOnly: ['c3'] })
   rmSync(join(fileOf('c3-n1'), '../node.key.json'))
   const { stdout } = await runBaton(['network', 'firewall', fileOf('c3-n1')])
-  expect(stdout).toMatch(/It only dials[\s\S]*^out +c3 +c4-n2.example:7100 +c4-n2$/m)
+  expect(stdout).toMatch(/It is outbound-only[\s\S]*^out +c3 +c4-n2.example:7100 +c4-n2$/m)
   mkdirSync(join(fileOf('c3-n1'), '../data/addresses.json'), { recursive: true })
   expect(await runBaton(['network', 'firewall', fileOf('c3-n1')])).toMatchObject({ status: 78 })
 })

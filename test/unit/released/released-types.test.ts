@@ -103,6 +103,7 @@ const ALLOWED: readonly (readonly [from: RegExp, to: string])[] = [
   [/(readonly rules\?: )2 \|.*;/, '$1number;'],
   // New members of the other unions.
   [/ \| Call;/g, ';'],
+  [/'exec' \| 'guarded'/, "'exec'"],
   [/ \| \{\s+readonly (?:kind: 'vote-application'|event: string);[^}]*\}/g, ''],
   // Breaks that the changelog announces.
   [/readonly legacyStatus\?.*/, ''],
