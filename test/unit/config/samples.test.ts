@@ -52,7 +52,9 @@ describe('the samples', () => {
     }
     const tables = Object.keys(KNOWN_KEYS)
     const overTcp = ['signer', 'rpc', 'chain', 'trustNetwork']
-    const elsewhere = [...overTcp, 'fence', 'promote', 'demote', 'probe', 'commandMs', 'run'].map((key) => `engine.${key}`)
+    const elsewhere = [...overTcp, 'fence', 'promote', 'demote', 'probe', 'commandMs', 'run'].map(
+      (key) => `engine.${key}`,
+    )
     for (const key of elsewhere) expect(reference).toContain(`\`${key.replace('engine.', '')}\``)
     const known = Object.entries(KNOWN_KEYS)
       .flatMap(([name, keys]) => keys.map((key) => `${name}.${key}`))
