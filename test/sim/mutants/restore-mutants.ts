@@ -356,6 +356,22 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'ackTimeOf(state, node, now)',
     'null',
   ]),
+  defect('late-log-cut', 'the time for a longer log has run out before its node links', sceneSpec('lateLongerLog'), [
+    'node/restart/master.ts',
+    'peers.copyEnds.get(node)?.since ?? 0',
+    '0',
+  ]),
+  defect(
+    'stale-logs-roll-forward',
+    'the only member goes on from the end of an archive that is ahead of its logs',
+    sceneSpec('archiveAfterReturn'),
+    off('node/restart/master.ts', 'tip > logged + 1'),
+  ),
+  defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [
+    'node/restart/machine.ts',
+    '?? { tip: 0 }',
+    '?? { tip: -1 }',
+  ]),
   defect('late-acks-always-severe', 'a narrow link pulls all standbys to their masters', sceneSpec('narrowSites'), [
     'mastership/placement/slow.ts',
     'hasLateVotes?.() === true',

@@ -19,6 +19,7 @@ import { HISTORIES } from './mishaps.ts'
 import { operate } from './operator.ts'
 import type { Play } from './play.ts'
 import { SHORT_WAIT_SCENES } from './short-wait-scenes.ts'
+import { STALE_SCENES } from './stale-scenes.ts'
 
 export interface Scene {
   readonly title: string
@@ -552,6 +553,7 @@ export const SCENES = {
     },
   },
   ...SHORT_WAIT_SCENES,
+  ...STALE_SCENES,
 } satisfies Record<string, Scene>
 
 function unrepaired(when: string, network: Scene['network'], wrong: (play: Play) => readonly Host[]): Scene {

@@ -41,7 +41,7 @@ export function logFetched(step: CurrentStep): void {
 }
 
 /** The highest executed height whose decision is in the log; null if a log that begins at a later base does not show it. */
-function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null {
+export function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null {
   return executedAt.at(-1)?.height ?? (guard.base.index === 0 ? 0 : null)
 }
 

@@ -17,7 +17,8 @@ const FRESH_MS = 10_000
 
 export function hearCopy(step: CurrentStep, from: NodeId, { height, named }: CopyEnd): void {
   const { copies, copyEnds } = step.state.peers
-  setPeers(step, { copyEnds: new Map(copyEnds).set(from, { height, named }) })
+  const since = copyEnds.get(from)?.since ?? step.context.now
+  setPeers(step, { copyEnds: new Map(copyEnds).set(from, { height, named, since }) })
   if (height > 0) setPeers(step, { copies: new Map(copies).set(from, { height, named, at: step.context.now }) })
 }
 

@@ -24,9 +24,14 @@ const becomesCurrent = ({ state }: CurrentStep, phase: Restart, { token }: { rea
   (phase.kind === 'executing' && phase.isWitnessed) || token.epoch === 1
     ? { kind: 'current' }
     : { kind: 'current', unwitnessed: { token, tip: state.chain.tip.height } }
-/** A master that has resumed by its disk gets its next epoch soon, and has learned nothing by that. */
-const leadsAgain: Cell<'current', 'led'> = ({ state }, phase, { token }) =>
-  phase.unwitnessed?.tip === state.chain.tip.height ? { ...phase, unwitnessed: { ...phase.unwitnessed, token } } : phase
+/**
+ * A master that has resumed by its disk gets its next epoch soon, and has learned nothing by that. Nor has a cluster without any block heard another member:
+ * it may have been founded again.
+ */
+const leadsAgain: Cell<'current', 'led'> = ({ state }, phase, { token }) => {
+  const { tip } = phase.unwitnessed ?? { tip: 0 }
+  return tip === state.chain.tip.height ? { ...phase, unwitnessed: { token, tip } } : phase
+}
 /** A master that resumed by its disk was never told the highest token. */
 const asksAgain = (): Restart => ({ kind: 'asking' })
 const never = (_: CurrentStep, phase: Restart, input: RestartInput): Restart => {

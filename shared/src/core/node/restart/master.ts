@@ -6,6 +6,7 @@ import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import { awaited } from '../../mastership/guard/returning.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
+import { loggedHeight } from '../log/promotion.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { awaitsCopy, unheardPromises } from '../peers/later-copies.ts'
@@ -13,7 +14,7 @@ import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { hasLeft, isQuorumWith, otherVotersBut } from '../voters.ts'
+import { hasLeft, isQuorumWith, otherVotersBut, votersOf } from '../voters.ts'
 import type { Restart, RestartInput, Verdict } from './types.ts'
 
 type Phase<Name extends Restart['kind']> = Extract<Restart, { readonly kind: Name }>
@@ -36,7 +37,8 @@ export function lackedLogs({ restart: { phase }, guard }: NodeState): readonly N
 /** No time ends this phase: a log that is not read may have a vote that this disk has lost. A master that lacks one asks for a recovery. */
 export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | Verdict {
   if (awaited(step.state.guard).length > 0 || !isSettled(step.state)) return waits(step, phase)
-  return { kind: 'checking', witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
+  const logged = loggedHeight(step.state) ?? tipHeight(step.state)
+  return { kind: 'checking', logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
 export function hearWitness({ state }: CurrentStep, phase: Phase<'checking'>, input: Input<'acts'>): Restart {
@@ -58,8 +60,8 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
   }
   const { answered } = witnesses
   const isWitnessed = isQuorumWith(state, witnesses.sure)
-  if (isAnswered)
-    return { kind: 'executing', height: decidedElsewhere(state), answered, isWitnessed, toldAt: phase.toldAt }
+  const { logged, toldAt } = phase
+  if (isAnswered) return { kind: 'executing', logged, height: decidedElsewhere(state), answered, isWitnessed, toldAt }
   // MB24: the voters that do not answer may have left. Only the blocks show that.
   startCatchUp(step, highestPeerHeight(state))
   return waits(step, { ...phase, witnesses })
@@ -74,18 +76,34 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   const isDone =
     (tip >= phase.height && lacksNone && !awaitsLongerLog(step.state, step.context.now)) || hasLeft(step.state)
   if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
+  if (provesStale(step.state, phase.logged))
+    return { kind: 'giveUp', why: `the logs of its sync set end at block ${phase.logged}, but a copy has block ${tip}` }
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
   // MB24: these blocks have changed the voters.
-  return { kind: 'checking', witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
+  return { kind: 'checking', logged: phase.logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
-/** Whether a linked node may have a longer log, which this master would cut unread. The time starts again with each chunk that arrives. */
-function awaitsLongerLog({ guard: { role, last }, election, config }: NodeState, now: Instant): boolean {
-  if (role.kind !== 'returning' || now - role.since >= patienceMs(config.election)) return false
-  return [...election.peers].some(
-    ([node, { linkUp, heartbeat }]) =>
-      linkUp && !role.shown.has(node) && (heartbeat?.durableIndex ?? Infinity) > last.index,
-  )
+/**
+ * A sole voter decides a block only when its sync set holds the decision of the one before. So logs that end earlier are stale, and no other member can tell
+ * whether the copy has the last block. The votes of a signer do not depend on these blocks (SG10).
+ */
+function provesStale(state: NodeState, logged: number): boolean {
+  const tip = tipHeight(state)
+  const isSole = () => votersOf(state, tip).every((cluster) => cluster === state.config.election.cluster)
+  return tip > logged + 1 && state.config.signs !== true && isSole()
+}
+
+/**
+ * Whether a linked node may have a longer log, which this master would cut unread. The time for a node begins with its first link, and again with each chunk
+ * that arrives.
+ */
+function awaitsLongerLog({ guard: { role, last }, election, peers, config }: NodeState, now: Instant): boolean {
+  if (role.kind !== 'returning') return false
+  return [...election.peers].some(([node, { linkUp, heartbeat }]) => {
+    const since = Math.max(role.since, peers.copyEnds.get(node)?.since ?? 0)
+    const mayBeLonger = linkUp && !role.shown.has(node) && (heartbeat?.durableIndex ?? Infinity) > last.index
+    return mayBeLonger && now - since < patienceMs(config.election)
+  })
 }
 
 /** Decided heights are executed first. Acts at those heights bind nothing any more, and may come from a predecessor without a log (RC3). */

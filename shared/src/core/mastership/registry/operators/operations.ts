@@ -12,7 +12,7 @@ import { awaiting } from '../eligibility/restore-best.ts'
 import { askSwitchover } from '../grants/switchover.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
 import { withoutErrors } from '../planner/memory.ts'
-import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
+import type { Created, FoundedRegistry, OperatorWord, RegistryState } from '../types.ts'
 import { tokenOf } from '../types.ts'
 import type { Operator, Ruling } from './ruling.ts'
 import { askAll, offering, rollCall } from './self-restore.ts'
@@ -32,16 +32,14 @@ export const RESTORING: { readonly [Name in 'freeze' | 'fence']: Cell<Created, N
   },
   fence: (state, { nodes }, { by, why }, context) => {
     const { registry } = state
+    const word = { by, why, at: context.wallClock }
     if (registry.status === 'unfounded' || whyFrozen(registry) !== null)
-      return restoreWithout(state, nodes, context.now)
+      return restoreWithout(state, nodes, word, context.now)
     const unknown = nodes.find((node) => !registry.nodes.has(node))
     if (unknown !== undefined) return refuse('BAD_REQUEST', `no node knows ${unknown}: check the name`)
     const promised = registry.promised && { promised: registry.promised.filter((node) => !nodes.includes(node)) }
     const all = [...new Set([...fencedNodes(registry, state.hearing, context), ...nodes])]
-    return change(registry, 'fencing-confirmed', {
-      fenced: { by, why, at: context.wallClock, nodes: all },
-      ...promised,
-    })
+    return change(registry, 'fencing-confirmed', { fenced: { ...word, nodes: all }, ...promised })
   },
 }
 
@@ -49,6 +47,7 @@ export const RESTORING: { readonly [Name in 'freeze' | 'fence']: Cell<Created, N
 function restoreWithout(
   state: RegistryState & { readonly registry: Created },
   nodes: readonly NodeId[],
+  word: OperatorWord,
   now: Instant,
 ): Ruling {
   const fenced = [...new Set([...(state.registry.restore?.fenced ?? []), ...nodes])]
@@ -72,7 +71,7 @@ function restoreWithout(
       'CLUSTER_FROZEN',
       `the registry cannot be restored yet. ${awaiting([...fenced.filter((node) => away.includes(node)), ...missing])}`,
     )
-  const registry = offering(state, fenced)
+  const registry = offering(state, { fenced, word })
   return { ruling: 'change', registry, event: 'generation-raised', send: askAll(registry, state.hearing) }
 }
 

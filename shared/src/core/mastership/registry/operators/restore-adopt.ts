@@ -31,7 +31,8 @@ export function adopt(registry: Created, restore: Restore, best: Best): FoundedR
     recovery: lastClean && { lastClean },
     lastGrant: grant === founded?.lastGrant ? founded.lastGrant : { ...signed, certificate },
     switches: switchesAfterRestore(founded, grant),
-    ...{ coming: null, reshape: null, restore: null, fenced: null, dataLoss: null },
+    fenced: restore.word && restore.fenced?.length ? { ...restore.word, nodes: restore.fenced } : null,
+    ...{ coming: null, reshape: null, restore: null, dataLoss: null },
   }
 }
 

@@ -11,7 +11,7 @@ import { awaiting, operatorNeeded, unanswered } from '../eligibility/restore-bes
 import type { RegistryContext, RegistryInput, RegistrySend, RegistryStep } from '../messages.ts'
 import { registerNode } from '../nodes/registration.ts'
 import { changed, eventOf, followedBy } from '../outcome.ts'
-import type { Created, Hearing, RegistryState, Shown } from '../types.ts'
+import type { Created, Hearing, RegistryState, Restore, Shown } from '../types.ts'
 import { endOf, shown } from './restore.ts'
 
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
@@ -75,7 +75,7 @@ function nextStep(state: State, node: NodeId, session: string, now: Instant): Re
 }
 
 /** The registry with an offer. It needs an open session: that id is random, and no other registry has it. */
-export function offering(state: State, fenced?: readonly NodeId[]): Created {
+export function offering(state: State, fence?: Pick<Restore, 'fenced' | 'word'>): Created {
   const generation = nextGeneration(state)
   const offer = `${generation}-${openSessions(state.hearing)[0]!.id}`
   const version = (state.registry.version + 1) as Version
@@ -85,7 +85,7 @@ export function offering(state: State, fenced?: readonly NodeId[]): Created {
     version,
     frozen: null,
     offer,
-    restore: { shown: new Map(), elsewhere: null, fenced },
+    restore: { shown: new Map(), elsewhere: null, ...fence },
   }
 }
 
