@@ -1,5 +1,6 @@
 /** API36: the queries of the built-in ledger as calls with types. */
 
+import { BatonError } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { type Holding, type ListedRecord, type ListOptions, listPath } from '@baton/shared/core/ledger/built-in/lists'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
@@ -37,12 +38,12 @@ export abstract class TypedReads {
     return this.#value(`record/${checked(recordKey, key, 'key')}`, options)
   }
 
-  /** In minor units. An asset is named MEMBER/NAME; one that does not exist has the balance 0. */
+  /** In minor units. An asset is named MEMBER/NAME. @throws BatonError NOT_FOUND if there is no such asset */
   async balance(account: string, asset: string, options?: ReadOptions): Promise<number> {
-    return this.#value(
-      `balance/${checked(publicKey, account, 'account')}/${checked(assetName, asset, 'asset')}`,
-      options,
-    )
+    const path = `balance/${checked(publicKey, account, 'account')}/${checked(assetName, asset, 'asset')}`
+    const balance = await this.#value<number>(path, options)
+    if (balance === 0 && (await this.asset(asset, options)) === null) throw noSuchAsset(asset)
+    return balance
   }
 
   /** Its limit, its decimals, and how much of it exists. */
@@ -84,4 +85,10 @@ export abstract class TypedReads {
     const { value, height } = await this.read(listPath(list, of, { after, limit }), call)
     return { ...(value as object), height } as Page
   }
+}
+
+export function noSuchAsset(asset: string): BatonError {
+  return new BatonError('NOT_FOUND', `there is no asset ${JSON.stringify(asset)}`, {
+    remedy: 'check its name: an asset is written MEMBER/NAME, such as c1/eur',
+  })
 }

@@ -62,6 +62,8 @@ export interface EngineReport {
   readonly problem: string | null
   /** What kind of problem that is, if its remedy differs from the usual one. The list is open. */
   readonly cause?: EngineCause | undefined
+  /** An `exec` or `guarded` engine that this node does not run, because it does not lead. The registry may still name it as master. */
+  readonly isIdle?: true | undefined
   /** Null when the engine does not tell, or does not answer now. */
   readonly chain: ChainReport | null
 }

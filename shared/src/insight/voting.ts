@@ -37,11 +37,8 @@ export interface Voting {
   readonly chain: (Standing & Pick<ChainReport, 'blocks' | 'missed'>) | null
 }
 
-/**
- * @param engines only reports that are fresh
- * @param leads whether that master acts as one. A node that does not reports no problem, and runs no program.
- */
-export function votingOf(engines: readonly NodeEngine[], master: NodeId | null, leads = true): Voting {
+/** @param engines only reports that are fresh */
+export function votingOf(engines: readonly NodeEngine[], master: NodeId | null): Voting {
   const seen = engines.flatMap(({ chain }) =>
     chain?.standing === undefined ? [] : [{ ...chain.standing, blocks: chain.blocks, missed: chain.missed }],
   )
@@ -54,8 +51,8 @@ export function votingOf(engines: readonly NodeEngine[], master: NodeId | null, 
   const why =
     own === undefined || own.problem === null ? null : `the engine of ${master} cannot take part: ${own.problem}`
   const isNew = own?.cause === 'not-adopted' || asksForAdoption(own?.problem ?? '')
-  const isGuarded = own?.kind === 'guarded' && own.problem === null && leads
-  return { state: stateOf(chain, own, leads), why, chain, ...(isNew && { isNew }), ...(isGuarded && { isGuarded }) }
+  const isGuarded = own?.kind === 'guarded' && own.problem === null && own.isIdle !== true
+  return { state: stateOf(chain, own), why, chain, ...(isNew && { isNew }), ...(isGuarded && { isGuarded }) }
 }
 
 /** Null when no node of the cluster reports an engine. */
@@ -71,8 +68,7 @@ export function votingIn(facts: ClusterFacts): Voting | null {
 /** From the reports of the engines alone. Null when there are none. */
 export function votingByEngines({ nodes, master }: ClusterFacts): Voting | null {
   const engines = nodes.flatMap(({ node, engine }) => (engine === undefined ? [] : [{ node, ...engine }]))
-  const leads = nodes.some(({ node, role }) => node === master?.node && role === 'master')
-  return engines.length === 0 ? null : votingOf(engines, master?.node ?? null, leads)
+  return engines.length === 0 ? null : votingOf(engines, master?.node ?? null)
 }
 
 /** SG10: the votes of the validator, if the network exists only for it. Null for any other network. */
@@ -82,11 +78,12 @@ export function validatorOf({ clusters }: Pick<Overview, 'clusters'>): Voting | 
   return only.nodes.some(({ engine }) => engine?.kind === 'cometbft') ? votingIn(only) : null
 }
 
-function stateOf(chain: Voting['chain'], master: NodeEngine | undefined, leads = true): Voting['state'] {
+function stateOf(chain: Voting['chain'], master: NodeEngine | undefined): Voting['state'] {
   if (chain?.membership === 'jailed') return 'jailed'
   if (chain?.membership === 'out') return 'out-of-set'
   if (master !== undefined && master.problem !== null) return 'held-back'
-  if (chain === null) return leads && (master?.kind === 'exec' || master?.kind === 'guarded') ? 'takes-part' : 'unknown'
+  const isProgram = master?.kind === 'exec' || master?.kind === 'guarded'
+  if (chain === null) return isProgram && master.isIdle !== true ? 'takes-part' : 'unknown'
   if (chain.stalled) return 'stalled'
   if (chain.missedInRow >= MISSED_IN_ROW) return 'misses'
   return chain.missed < chain.blocks ? 'votes' : 'unknown'

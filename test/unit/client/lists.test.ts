@@ -76,7 +76,7 @@ describe.each([
       expect(await client.guardian(BUYER.publicKey)).toMatchObject({ frozen: true, successor: HEIR.publicKey })
       const none = [client.record('none'), client.asset('c1/none'), client.proposal(ids.first), client.signatures('x')]
       expect(await Promise.all(none)).toEqual([null, null, null, null])
-      expect(await client.balance(HEIR.publicKey, 'c1/none')).toBe(0)
+      await expect(client.balance(HEIR.publicKey, 'c1/none')).rejects.toThrow('there is no asset "c1/none"')
     }))
 
   test('[API36] keeps `minHeight`', () =>

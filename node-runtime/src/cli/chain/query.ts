@@ -4,6 +4,7 @@ import { LISTS, listPath } from '@baton/shared/core/ledger/built-in/lists'
 import { OWNED_QUERIES } from '@baton/shared/core/ledger/owned/owned-queries'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { envelopeIn, open } from '../../client/sealed/envelope.ts'
+import { noSuchAsset } from '../../client/typed-reads.ts'
 import { type Opener, withOpened } from '../../ledger-tools/opened.ts'
 import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
 import { print, printJson, printWarning } from '../../platform/program/command-io.ts'
@@ -34,8 +35,7 @@ export async function query(
     const read = await (genesis === undefined
       ? said(client(), path, kind, key)
       : proven(path, kind, key, genesis, options))
-    if (kind === 'balance' && read.value === 0)
-      await requireAsset(key.slice(key.indexOf('/') + 1), read.height, client, options)
+    if (kind === 'balance' && read.value === 0) await requireAsset(key.slice(key.indexOf('/') + 1), client, options)
     if (kind === 'record' && read.value !== null) await checkSealing(key, read.value, opener, options)
     const answer = opener === null ? read : { ...read, value: await withOpened(read.value, opener, key) }
     if (json) printJson(answer)
@@ -64,15 +64,12 @@ async function checkSealing(key: string, record: unknown, opener: Opener | null,
 }
 
 /** The ledger has the balance 0 for every name. */
-async function requireAsset(asset: string, height: number, client: () => BatonClient, options: ReadOptions) {
+async function requireAsset(asset: string, client: () => BatonClient, options: ReadOptions) {
   const { save: _, genesis, ...reading } = options
   const { value } = await (genesis === undefined
     ? client().query(`asset/${asset}`)
     : prove({ query: `asset/${asset}` }, genesis, { ...reading, json: true }))
-  if (value !== null) return
-  throw new BatonError('NOT_FOUND', `there is no asset ${JSON.stringify(asset)} at height ${height}`, {
-    remedy: 'check its name: an asset is written MEMBER/NAME, such as c1/eur',
-  })
+  if (value === null) throw noSuchAsset(asset)
 }
 
 async function said(client: BatonClient, path: string, kind: string, key: string) {

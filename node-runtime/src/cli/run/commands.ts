@@ -31,7 +31,7 @@ function addJoin(program: Command) {
     .requiredOption('--host <name>', 'name or address at which the other hosts reach this host')
     .option('--node <name>', 'name of the new node (default: the one in the token)')
     .option('--site <name>', 'site of this host (default: the one in the token)')
-    .option('--base-port <port>', 'port for peers; the next port is for clients', wholeNumber, 7100)
+    .option('--base-port <port>', 'port for peers; the next port is for clients (default: 7100)', wholeNumber)
     .option(
       '--priority <number>',
       'among equally suitable nodes, the one with the highest priority becomes master',

@@ -14,12 +14,12 @@ import type { Options } from './commands.ts'
 
 /** @throws BatonError as `joinTokenFrom` and `joinNetwork` do */
 export async function join(argument: string | undefined, options: Options['join']): Promise<void> {
-  const { data, host, basePort, json, tokenFile: _, ...rest } = options
+  const { data, host, basePort = 7100, json, tokenFile: _, ...rest } = options
   const token = await joinTokenFrom(argument, options)
   const ticket = ticketIn(token)
-  if (ticket !== null && (options.node ?? options.site) !== undefined)
+  if (ticket !== null && (options.node ?? options.site ?? options.basePort) !== undefined)
     throw new BatonError('BAD_REQUEST', 'a ticket names the node, its site and its ports', {
-      remedy: 'leave out --node and --site',
+      remedy: 'leave out --node, --site and --base-port',
     })
   if (ticket !== null) return takePlace(ticket, options)
   const joined = await joinNetwork({ ...rest, token, folder: data, addresses: joinAddresses(host, basePort) })

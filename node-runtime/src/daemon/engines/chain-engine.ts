@@ -24,6 +24,8 @@ export interface ChainEngine {
   chain(): ChainReport | null
   /** SG9: an operator has just said on this host that no other signer runs. */
   isConfirmed?(): boolean
+  /** It runs no program, because this node does not lead. */
+  isIdle?(): boolean
   /** SP4: its HSM is slow. The node stays electable. */
   isSignerSlow?(): boolean
   /** SG15. */

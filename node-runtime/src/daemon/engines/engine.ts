@@ -91,6 +91,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
       kind: (settings?.kind ?? 'missing') as EngineReport['kind'],
       problem,
       ...(cause && { cause }),
+      ...(engine.isIdle?.() && { isIdle: true }),
       chain: engine.chain(),
     }
   }
@@ -108,9 +109,7 @@ export function openEngine(node: Node, code: EngineModule<EngineConfig> | null):
   }
   const voting = () => {
     const engines = reports()
-    const { own, peers: heard } = state().election
-    const leads = isLeading(state()) || (own !== null && heard.get(own.node)?.heartbeat?.role === 'master')
-    return engines.length === 0 ? undefined : votingOf(engines, own?.node ?? null, leads)
+    return engines.length === 0 ? undefined : votingOf(engines, state().election.own?.node ?? null)
   }
   const signsNothing = () => (signing === undefined ? null : engine.heldBack())
   watchEngine(node, { behind: () => engine.behind(), signsNothing, report, voting })

@@ -1,4 +1,4 @@
-/** Finds what an account holds. The state cannot be listed by account, so the transactions that name it say what to ask for. */
+/** Finds what an account holds, including records and proposals. No list of the state has those, so the transactions that name the account say what to ask for. */
 
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, PublicKey } from '@baton/shared/base/ids'

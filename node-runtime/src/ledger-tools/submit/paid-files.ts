@@ -87,10 +87,6 @@ const RESPELLED = `
   GROUP BY s.id ORDER BY again DESC, s.at DESC LIMIT 1
 `
 
-const TWINS = `
-  SELECT min(line) AS first, max(line) AS last FROM own_spellings GROUP BY look HAVING count(*) > 1 AND max(due) ORDER BY first LIMIT 1
-`
-
 const KEPT_MS = LIMITS.referenceDays * 86_400_000
 /** Another process may be claiming millions of payments. */
 const LOCKED_MS = 120_000
@@ -134,11 +130,6 @@ export class PaidFiles {
       return (known.get(own.run) ?? null) as PaidFiles['before']
     })
     this.#last = this.before?.last ?? null
-  }
-
-  /** Two lines of this file that differ only in the spelling of their references, and are not both executed. */
-  twins(): { readonly first: number; readonly last: number } | null {
-    return this.#guarded(() => (this.#database.prepare(TWINS).get() ?? null) as ReturnType<PaidFiles['twins']>)
   }
 
   /**

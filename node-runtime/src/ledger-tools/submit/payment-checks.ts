@@ -20,7 +20,10 @@ import { formatCount } from './tally.ts'
 const LOOKUPS_AT_ONCE = 32
 const DECIMALS = LIMITS.assetDecimals
 
-type Receiving = Extract<AnyAction, { readonly to: string }>
+interface Receiving {
+  readonly to: string
+  readonly asset?: string | undefined
+}
 
 export class PaymentChecks {
   /** In minor units, by kind of action and asset. */
@@ -58,10 +61,11 @@ export class PaymentChecks {
     for (const action of actions) {
       if (action.kind === 'admit') this.#receivers.set(action.key, null)
       if ('amount' in action) this.#addUp(action.kind, 'asset' in action ? (action.asset ?? null) : null, action.amount)
-      if (!('to' in action) || action.to.startsWith('member:') || this.#receivers.has(action.to)) continue
-      if (!line.text.includes(action.to)) continue
-      this.#receivers.set(action.to, { line, action })
-      this.#unasked.push(action.to)
+      for (const one of receiversOf(action)) {
+        if (one.to.startsWith('member:') || this.#receivers.has(one.to) || !line.text.includes(one.to)) continue
+        this.#receivers.set(one.to, { line, action: one })
+        this.#unasked.push(one.to)
+      }
     }
     // The ledger executes a transfer once by its sequence number.
     const isOnce = actions.some((action) => hasReference(action) || action.kind === 'transfer')
@@ -147,13 +151,20 @@ export class PaymentChecks {
   }
 }
 
+/** Who gets money, or the right to write or recover something. */
+function receiversOf(action: AnyAction): readonly Receiving[] {
+  if ('to' in action) return [action]
+  const writers = action.kind === 'give' ? action.writers.parties : []
+  return [...writers, ...(('recovery' in action && action.recovery?.parties) || [])].map((to) => ({ to }))
+}
+
 /** A member has admitted the key or owns it, or the key holds something. */
 async function hasMet(client: Pick<BatonClient, 'query'>, action: Receiving): Promise<boolean> {
   // Another application may not know a query.
   const value = async (path: string) => (await client.query(path).catch(nullFor('BAD_REQUEST', 'NOT_FOUND')))?.value
   const { to } = action
   if (Object(await value(`key/${to}`)).length > 0) return true
-  if ('asset' in action && action.asset !== undefined) return Number(await value(`balance/${to}/${action.asset}`)) > 0
+  if (action.asset !== undefined) return Number(await value(`balance/${to}/${action.asset}`)) > 0
   const { balance = 0, sequence = 0 } = Object(await value(`account/${to}`))
   return balance + sequence > 0
 }

@@ -1,8 +1,11 @@
 /** The lines of a progress file: a header, then entries. */
 import { existsSync } from 'node:fs'
+import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { LIMITS } from '@baton/shared/base/limits'
+import { decodeBundle } from '@baton/shared/core/chain/codec/bundle'
 import * as z from 'zod'
+import { HEIGHTS_AHEAD } from '../../client/chain-facts.ts'
 import { jsonIn } from '../../platform/text/json-in.ts'
 import { wholeLines } from './flushed-file.ts'
 import { DIGEST_PATTERN } from './line-digest.ts'
@@ -84,4 +87,12 @@ export function readEntry(text: string): Entry | null {
 
 export function asLine(entry: Header | Entry): string {
   return `${JSON.stringify(entry)}\n`
+}
+
+/** Its actions, and the heights at which it can have been executed. A transaction of format 1 has no last height. */
+export function contentOf(sent: Sent) {
+  const bundle = decodeBundle(fromBase64Url(sent.unsigned)!)
+  if (!bundle.ok) return { actions: [], first: 1, until: Number.POSITIVE_INFINITY }
+  const { actions, until } = bundle.value
+  return { actions, first: Math.max(1, until - HEIGHTS_AHEAD), until }
 }

@@ -71,6 +71,15 @@ export class Progress implements Journal {
     return this.#paying
   }
 
+  /** All transactions with payments, read from the file. */
+  *payments(): Generator<Sent> {
+    if (this.#paying.length === 0) return
+    for (const text of wholeLines(this.file)) {
+      const entry = readEntry(text)
+      if (entry !== null && 'sent' in entry && entry.pays) yield entry
+    }
+  }
+
   /** The digests of the lines that were executed, or may have been. */
   taken(): Counts {
     const taken = this.executed.copy()

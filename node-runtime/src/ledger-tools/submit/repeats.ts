@@ -16,7 +16,7 @@ import {
   stateFolder,
   whyUnwritable,
 } from './paid-files.ts'
-import type { Plan } from './plan.ts'
+import type { Plan, Spelling } from './plan.ts'
 import type { Progress } from './progress.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
@@ -74,7 +74,7 @@ export async function confirmRestart({ plan, terminal, canExecute }: Checking, p
 
 /**
  * Lines that were sent have left the file. Without references, nothing tells a new list from a corrected one: equal payments may be due again, and
- * a changed one may have been made. With references, only another mapping can make new payments of the same rows.
+ * a changed one may have been made. With references, another mapping can make new payments of the same rows.
  */
 export async function confirmChanged(
   { plan, terminal, canExecute }: Checking,
@@ -113,6 +113,13 @@ export interface Claiming extends Checking {
 export async function claimPayments(claiming: Claiming): Promise<PaidFiles | null> {
   const { plan, terminal, submission, progress, signers } = claiming
   if (!hasPayments(plan)) return null
+  const twins = signers === null ? null : twinsIn(claiming)
+  if (twins !== null) {
+    await terminal.confirm(
+      `lines ${twins.join(' and ')} have the same payment, with references that are only spelled differently`,
+      'delete one of them. If they are two payments, add --yes',
+    )
+  }
   const folder = stateFolder()
   const why = whyUnwritable(folder)
   if (why !== null) {
@@ -130,13 +137,6 @@ export async function claimPayments(claiming: Claiming): Promise<PaidFiles | nul
       if ([...paymentsOf(claiming)].some(({ due }) => due > 0)) throw outdated(submission, before.progress)
       paid.close()
       return null
-    }
-    const twins = signers === null ? null : paid.twins()
-    if (twins !== null) {
-      await terminal.confirm(
-        `lines ${twins.first} and ${twins.last} have the same payment, with references that are only spelled differently`,
-        'delete one of them. If they are two payments, add --yes',
-      )
     }
     const original = paid.claim(signers)
     if (original !== null) {
@@ -178,9 +178,26 @@ function* paymentsOf({ plan, progress, canExecute }: Claiming): Generator<Paymen
 
 function* spellingsOf({ plan, progress }: Claiming): Generator<Spelled> {
   for (const { line, look, digest: number } of plan.spellings) {
-    const digest = number.toString(16).padStart(16, '0')
+    const digest = inHex(number)
     yield { line, look, digest, isDue: (progress?.executed.of(digest) ?? 0) === 0 }
   }
+}
+
+/** Two lines that differ only in the spelling of their references, and are not both executed. */
+function twinsIn(claiming: Claiming): readonly [number, number] | null {
+  const spellings = claiming.plan.spellings.toSorted((a, b) => a.look - b.look)
+  const isDue = ({ digest }: Spelling) => !claiming.progress?.executed.of(inHex(digest))
+  let found: readonly [number, number] | null = null
+  for (const [at, one] of spellings.entries()) {
+    const before = spellings[at - 1]
+    if (before?.look !== one.look || before.digest === one.digest || !(isDue(before) || isDue(one))) continue
+    if (found === null || before.line < found[0]) found = [before.line, one.line]
+  }
+  return found
+}
+
+function inHex(digest: bigint): string {
+  return digest.toString(16).padStart(16, '0')
 }
 
 function repeatOf(

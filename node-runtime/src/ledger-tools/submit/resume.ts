@@ -5,6 +5,7 @@ import type { Receipt } from '@baton/shared/core/chain/types'
 import type { BatonClient } from '../../client/baton-client.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { InputLine } from '../input/input-line.ts'
+import { confirmChangedLines } from './changed-lines.ts'
 import { Counts } from './counts.ts'
 import { convertEarlier } from './earlier-progress.ts'
 import { digestOf, paysWithoutReference } from './line-digest.ts'
@@ -112,6 +113,7 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
   await confirmChanged({ plan, terminal, canExecute }, progress, resuming.reading ?? null)
+  await confirmChangedLines({ ...resuming, plan, progress, signer: submitter.signer })
   const signers = await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }
   return { progress, paid: await claimPayments({ plan, terminal, canExecute, submission, progress, signers }) }

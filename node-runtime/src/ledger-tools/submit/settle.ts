@@ -4,7 +4,6 @@ import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
 import { BatonError } from '@baton/shared/base/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
-import { decodeBundle } from '@baton/shared/core/chain/codec/bundle'
 import { joinSignature } from '@baton/shared/core/chain/codec/transaction'
 import { lacksResult } from '@baton/shared/core/chain/state/first-block'
 import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
@@ -13,7 +12,6 @@ import { hasReference } from '@baton/shared/core/ledger/owned/references'
 import { expiredAt, reasonOf } from '@baton/shared/formats/messages'
 import { stringify } from '../../api/answer.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { HEIGHTS_AHEAD } from '../../client/chain-facts.ts'
 import { nullFor } from '../../client/proof-source.ts'
 import { isNotHere } from '../../client/retry.ts'
 import { isFinal } from '../../client/tries.ts'
@@ -21,7 +19,7 @@ import { allEnded } from '../../platform/at-once.ts'
 import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
 import type { Counts } from './counts.ts'
 import type { Progress } from './progress.ts'
-import { keepsReference, type Sent } from './progress-entries.ts'
+import { contentOf, keepsReference, type Sent } from './progress-entries.ts'
 import { isAboutActions, outcomeOf, ownReceipt, stillOpen } from './send-group.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
@@ -138,14 +136,6 @@ async function sendAgain(settling: Settling, sent: Sent): Promise<Settled> {
   if (reasonOf(error).refusal === 'EXPIRED') return afterExpiry(settling, sent, error)
   if (sent.pays ? isFinal(error) : isAboutActions(error)) return null
   throw stillOpen(sent.sent, error)
-}
-
-/** Its actions, and the heights at which it can have been executed. A transaction of format 1 has no last height. */
-function contentOf(sent: Sent) {
-  const bundle = decodeBundle(fromBase64Url(sent.unsigned)!)
-  if (!bundle.ok) return { actions: [], first: 1, until: Number.POSITIVE_INFINITY }
-  const { actions, until } = bundle.value
-  return { actions, first: Math.max(1, until - HEIGHTS_AHEAD), until }
 }
 
 /** A node without earlier blocks knows an executed transaction only for a while. Afterwards it calls it expired, like one that never came. */

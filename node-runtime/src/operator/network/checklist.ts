@@ -20,7 +20,7 @@ const CLOSED: Readonly<Record<(typeof GAP_CODES)[number], string>> = {
   'unknown-keys': 'only admitted keys write, or genesis has chosen otherwise',
   'format-1': 'transactions name this genesis, or genesis has chosen otherwise',
   'one-disk': 'an acknowledged write is on two disks, where the layout allows it',
-  'whole-key': "no host has a validator's whole key, where shares are possible",
+  'whole-key': "no node signs with a validator's whole key, where shares are possible",
   'no-backup': 'a node of each cluster expects backups',
   'no-paging': 'a node of each cluster has a webhook, or its metrics are read',
 }

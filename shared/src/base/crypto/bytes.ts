@@ -1,7 +1,7 @@
 /**
- * Converts bytes to text and back. Node 24 lacks `Uint8Array.prototype.toHex`, and Workers without compatibility flags
- * lack `Buffer`, so there is also an implementation in plain JavaScript. Decoders accept only what the encoders produce,
- * so each value has one text.
+ * Converts bytes to text and back. Browsers that the web client supports lack both `Buffer` and `Uint8Array.prototype.toHex`,
+ * so there is also an implementation in plain JavaScript. Decoders accept only what the encoders produce, so each value
+ * has one text.
  */
 
 type Encoding = 'hex' | 'base64url'

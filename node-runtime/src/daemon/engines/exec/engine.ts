@@ -90,6 +90,10 @@ export class ExecEngine implements ChainEngine {
     this.#interrupt.abort()
   }
 
+  isIdle(): boolean {
+    return !this.#isMaster
+  }
+
   chain(): null {
     return null
   }

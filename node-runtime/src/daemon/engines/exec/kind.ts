@@ -2,9 +2,9 @@
 import type { Ms } from '@baton/shared/base/ids'
 import * as z from 'zod'
 import { shellWord } from '../../../platform/text/shell-word.ts'
-import { resolveProgram } from '../../../setup/config/engine-table.ts'
 import { command, ms } from '../../../setup/config/values.ts'
 import type { EngineKind } from '../engine-kind.ts'
+import { mapCommands, resolveCommands } from './command-table.ts'
 
 const schema = z.object({
   /** Proves that no other node of the cluster takes part in the chain any more. */
@@ -27,16 +27,12 @@ export interface ExecConfig extends Readonly<Record<CommandName, readonly string
 export const exec: EngineKind<Table, ExecConfig> = {
   name: 'exec',
   schema,
-  resolve: (table, { folder }) => ({
-    kind: 'exec',
-    ...mapCommands(table, ([program, ...args]) => [resolveProgram(folder, program!), ...args]),
-    commandMs: table.commandMs ?? (30_000 as Ms),
-  }),
+  resolve: (table, { folder }) => ({ kind: 'exec', ...resolveCommands(table, folder) }),
   guards: 'nothing',
   load: () => import('./engine.ts'),
   // A `demote` may be running already, another one follows it, and each may run its command twice.
   stopMs: ({ commandMs }) => 4 * commandMs,
-  tableForJoiner: (config, portable) => ({ ...mapCommands(config, portable.command), commandMs: config.commandMs }),
+  tableForJoiner: (config, portable) => mapCommands(config, portable.command),
   stepsForJoiner({ fence, promote, demote, probe }) {
     const programs = new Set([fence, promote, demote, probe].map(([program]) => shellWord(program!)))
     return [
@@ -44,11 +40,4 @@ export const exec: EngineKind<Table, ExecConfig> = {
       'Check the commands for names and addresses of the other node.',
     ]
   },
-}
-
-function mapCommands(
-  { fence, promote, demote, probe }: Pick<ExecConfig, CommandName>,
-  change: (words: readonly string[]) => string[],
-) {
-  return { fence: change(fence), promote: change(promote), demote: change(demote), probe: change(probe) }
 }

@@ -93,6 +93,7 @@ export function open(config: GuardedConfig, node: Node, context: EngineContext):
     demote: () => engine.demote(),
     behind: () => engine.behind(),
     heldBack: () => (whyUnreadable(state()) === 'lost' ? LOST : engine.heldBack()),
+    isIdle: () => engine.isIdle(),
     chain: () => null,
     async stop() {
       await engine.stop()

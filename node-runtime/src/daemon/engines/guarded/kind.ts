@@ -2,9 +2,9 @@
 import type { Ms } from '@baton/shared/base/ids'
 import * as z from 'zod'
 import { shellWord } from '../../../platform/text/shell-word.ts'
-import { resolveProgram } from '../../../setup/config/engine-table.ts'
 import { command, ms } from '../../../setup/config/values.ts'
 import type { EngineKind } from '../engine-kind.ts'
+import { mapCommands, resolveCommands } from '../exec/command-table.ts'
 
 const schema = z.object({
   /** The program. It runs on the master only. */
@@ -27,14 +27,10 @@ export interface GuardedConfig {
 export const guarded: EngineKind<Table, GuardedConfig> = {
   name: 'guarded',
   schema,
-  resolve: (table, { folder }) => ({
-    kind: 'guarded',
-    ...mapCommands(table, ([program, ...args]) => [resolveProgram(folder, program!), ...args]),
-    commandMs: table.commandMs ?? (30_000 as Ms),
-  }),
+  resolve: (table, { folder }) => ({ kind: 'guarded', ...resolveCommands(table, folder) }),
   guards: 'records',
   load: () => import('./engine.ts'),
-  tableForJoiner: (config, portable) => ({ ...mapCommands(config, portable.command), commandMs: config.commandMs }),
+  tableForJoiner: (config, portable) => mapCommands(config, portable.command),
   stepsForJoiner({ run, probe = run, fence = run }) {
     const programs = new Set([run, probe, fence].map(([program]) => shellWord(program!)))
     return [
@@ -42,11 +38,4 @@ export const guarded: EngineKind<Table, GuardedConfig> = {
       'Check their arguments for names and addresses of the other node.',
     ]
   },
-}
-
-function mapCommands(
-  { run, probe, fence }: Pick<Table | GuardedConfig, 'run' | 'probe' | 'fence'>,
-  change: (words: readonly string[]) => string[],
-) {
-  return { run: change(run), ...(probe && { probe: change(probe) }), ...(fence && { fence: change(fence) }) }
 }

@@ -101,7 +101,7 @@ export function OperationDialog({
               texts.would(plan.body.against, plan.master)
             ) : asked ? (
               <p role="status">
-                <SwitchOutcome facts={facts} asked={asked} />
+                <SwitchOutcome facts={facts} asked={asked} to={planned?.to ?? null} />
               </p>
             ) : (
               <Mark tone="good">{texts.done}</Mark>

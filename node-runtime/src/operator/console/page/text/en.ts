@@ -245,6 +245,7 @@ export const en = {
     waits: (master: string) => `Requested. ${master} is still master, and no node has taken over yet.`,
     planned: (at: string) => `The switchover is planned for ${at}.`,
     switched: (master: string) => `Done. ${master} is master.`,
+    another: (master: string, wanted: string) => `${master} has taken over, and not ${wanted}.`,
     dropped: (master: string) => `The switch has failed, and ${master} stays master. The reason is in:`,
     clearFirst: (node: string) => `Clear the node ${node}, which was evicted, and wait until it is a standby.`,
     changed: 'The cluster has changed since the dry run, so nothing was done. Run it again.',

@@ -359,6 +359,7 @@ export const zh: Dictionary = {
     waits: (master) => `已提交请求。${master} 仍是主节点，尚无节点接管。`,
     planned: (at) => `切换已计划于 ${at} 进行。`,
     switched: (master) => `已完成。${master} 现在是主节点。`,
+    another: (master, wanted) => `接管的是 ${master}，而不是 ${wanted}。`,
     dropped: (master) => `切换失败，${master} 仍是主节点。原因见：`,
     clearFirst: (node) => `请先解除对被驱逐节点 ${node} 的限制，并等待它成为备节点。`,
     changed: '试运行之后集群已发生变化，因此未执行任何操作。请重新试运行。',

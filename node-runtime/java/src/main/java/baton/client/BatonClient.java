@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -245,6 +246,13 @@ public final class BatonClient implements AutoCloseable {
    * answer is never older than one that this client has returned before.
    */
   public <T> Proven<T> read(Query<T> query) {
+    Proven<T> answer = proven(query);
+    var asset = query.assetIfEmpty(answer.value());
+    if (asset != null && proven(asset).value().isEmpty()) throw new NotFoundException("NOT_FOUND", "there is no " + asset.path.replaceFirst("/", " "), Map.of());
+    return answer;
+  }
+
+  private <T> Proven<T> proven(Query<T> query) {
     Prover.State<?> before = seen.get();
     return prove(query.allowsStale ? Stale.LAST_RESORT : Stale.REFUSED, (prover, attempt) -> {
       Prover.State<T> state = prover.query(query);

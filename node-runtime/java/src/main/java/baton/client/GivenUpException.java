@@ -1,14 +1,14 @@
 package baton.client;
 
 /**
- * The members have lost blocks and continued the chain from an earlier one, and the checkpoint is in a block that they gave up. Undo what followed from
+ * The members have lost blocks and continued the chain from an earlier one, and the checkpoint is in a block that they rolled back. Undo what followed from
  * the blocks above {@link #keptHeight()}, and follow again from the height after it.
  */
 public final class GivenUpException extends BatonException {
   private final long keptHeight;
 
   GivenUpException(long height, long keptHeight) {
-    super("GIVEN_UP", "block " + height + " is given up: the members have continued the chain from block " + keptHeight, null);
+    super("GIVEN_UP", "block " + height + " was rolled back: the members have continued the chain from block " + keptHeight, null);
     this.keptHeight = keptHeight;
   }
 

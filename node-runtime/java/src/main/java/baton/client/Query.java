@@ -58,9 +58,16 @@ public final class Query<T> {
     return new Query<>(path, answer, minHeight, maxAge, true);
   }
 
-  /** How much of an asset the account has, in minor units. */
+  /** How much of an asset the account has, in minor units. If there is no such asset, the read throws {@link NotFoundException}. */
   public static Query<Long> balance(Account account, String asset) {
     return of("balance/" + account.publicKey() + "/" + assetName(asset), ledger -> ledger.balance(account, asset));
+  }
+
+  /** For a balance of 0, the query of its asset; otherwise null. */
+  Query<Optional<Asset>> assetIfEmpty(T value) {
+    if (!path.startsWith("balance/") || !value.equals(0L)) return null;
+    Query<Optional<Asset>> asset = asset(path.split("/", 3)[2]);
+    return new Query<>(asset.path, asset.answer, minHeight, maxAge, allowsStale);
   }
 
   /** An asset, with its decimals. */

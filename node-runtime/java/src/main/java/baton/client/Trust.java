@@ -73,7 +73,7 @@ final class Trust {
     require(certificate.block().equals(header.hash()) && certificate.height() == header.height(), "the certificate is for another block");
     Members set = list.at(header.height());
     Map<String, Master> table = tableOf(header, set, list.announcedAt(header.height()));
-    require(givenUpBy(header.mark()).isEmpty(), "block " + header.height() + " is given up");
+    require(givenUpBy(header.mark()).isEmpty(), "block " + header.height() + " was rolled back");
     int counted = 0;
     String last = "";
     for (Vote vote : certificate.votes()) {

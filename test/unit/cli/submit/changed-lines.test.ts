@@ -1,0 +1,67 @@
+/** Files that change between two runs, with default options. */
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { account, hireClerk, pay, payee } from './clerk.ts'
+
+async function hired() {
+  const clerk = await hireClerk(4, 10_000)
+  onTestFinished(clerk.leave)
+  const run = async (lines: readonly string[], more: object = {}) => {
+    clerk.write('a', lines)
+    return clerk.submit('a', { references: true, ...more })
+  }
+  return { ...clerk, run }
+}
+const put = (key: string, value: string) => JSON.stringify({ put: { key, value } })
+const refused = (why: string) => ({ status: 65, said: expect.stringContaining(why) })
+
+test('[CLI21] a new list under an old name asks before it skips a record that has another value by now', async () => {
+  const { run, node } = await hired()
+  for (const value of ['open', 'blocked']) expect((await run([put('same', '1'), put('k', value)])).status).toBe(0)
+  const third = [put('same', '1'), put('k', 'open')]
+  expect(await run(third)).toEqual(refused('the record "k" may have another value'))
+  expect((await run(third, { restart: true })).status).toBe(0)
+  expect(node.read('record/k')).toMatchObject({ value: 'open' })
+})
+
+test('[CLI21] a payment whose reference was corrected is not made again without a confirmation', async () => {
+  const { run, received } = await hired()
+  const list = (reference: string) => [pay(1, 5, { reference: 'x' }), pay(2, 100, { reference })]
+  await run(list('INV-71'))
+  expect(await run(list('INV-17'))).toEqual(refused('different, first in line 2'))
+  expect(received(1, 2)).toEqual([5, 100])
+})
+
+test('[CLI21] equal payments in a list with only new references need no confirmation', async () => {
+  const { run, received } = await hired()
+  for (const month of ['jan', 'feb'])
+    expect((await run([1, 2].map((to) => pay(to, 7, { reference: `${month}-${to}` })))).status).toBe(0)
+  expect(received(1, 2)).toEqual([14, 14])
+})
+
+test('[CLI21] a table that was cut off in its last reference is not paid again when it is whole', async () => {
+  const { write, submit, received, at } = await hired()
+  write('m.json', ['{"pay":{"to":"{To}","amount":"{Amount}","reference":"{Ref}"}}'])
+  const options = { references: true, mapping: at('m.json') }
+  const table = (last: string) => [`To,Amount,Ref\n${account(2)},100,${last}`]
+  write('p.csv', table('INV-10'), '')
+  await submit('p.csv', options)
+  write('p.csv', table('INV-100'))
+  expect(await submit('p.csv', options)).toEqual(refused('different, first in line 2'))
+  expect(received(2)).toEqual([100])
+})
+
+test('[CLI21] respelled references are noticed without a list of paid files', async () => {
+  const { run, received, at } = await hired()
+  vi.stubEnv('XDG_STATE_HOME', at('key.json'))
+  expect(await run(['007', '7'].map((reference) => pay(1, 1, { reference })))).toEqual(refused('lines 1 and 2'))
+  await run([pay(1, 1, { reference: '00201' })])
+  expect(await run([pay(1, 1, { reference: '201' })])).toEqual(refused('only spelled differently'))
+  expect(received(1)).toEqual([1])
+})
+
+test('[CLI21] a record is not given to a key without a checksum that the ledger has never met', async () => {
+  const { run } = await hired()
+  const give = (to: string) => JSON.stringify({ give: { key: 'k', writers: { parties: [to], threshold: 1 } } })
+  expect(await run([put('k', '1'), give(payee(9))])).toMatchObject({ status: 65 })
+  expect(await run([put('k', '1'), give(account(9))])).toMatchObject({ status: 0 })
+})
