@@ -72,7 +72,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'restored-sync-set-trusted',
     'a restored registry makes grants by its old sync set',
     'mastership/registry/operators/self-restore.ts',
-    'restore: { shown: new Map(), elsewhere: null, fenced },',
+    'restore: { shown: new Map(), elsewhere: null, ...fence },',
     'restore: null,',
   ),
   {
