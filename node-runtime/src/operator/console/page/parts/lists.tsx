@@ -1,6 +1,6 @@
 /** API35: the records with a prefix, and the holdings of an account. */
 
-import type { Holding, List, ListedRecord } from '@baton/shared/core/ledger/built-in/lists'
+import { type Holding, type List, type ListedRecord, listPath } from '@baton/shared/core/ledger/built-in/lists'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { overview } from '../state/live.ts'
@@ -61,7 +61,7 @@ function Paged<Entry>({
 }) {
   const { ledger } = t()
   const [after, setAfter] = useState<string | null>(null)
-  const path = `${list};limit=${PAGE_ENTRIES}${after === null ? '' : `;after=${encodeURIComponent(after)}`}/${of}`
+  const path = listPath(list, of, { after, limit: PAGE_ENTRIES })
   type Answer = { height: number; value: Record<List, readonly Entry[]> & { next: string | null } }
   const page = useReading<Answer>(queryOf(path), overview.value?.chain?.height).value
   if (!page || (after === null && !page.value.next && !page.value[list].some(isShown))) return null
