@@ -32,8 +32,9 @@ export const STALE_SCENES = {
       play.demand('RG2 no longer log is cut unread', () => play.master.events.some(isRead), 0)
     },
   },
-  archiveBeforeReturn: beyondTheLogs('before', 0),
-  archiveAfterReturn: beyondTheLogs('after', 8_000),
+  archiveBeforeReturn: beyondTheLogs('before the nodes have read it', 0),
+  archiveAfterReturn: beyondTheLogs('after the nodes have read it', 8_000),
+  archiveInRecovery: beyondTheLogs('and its master recovers before the standby links', 0, 10_000),
   foundedAgain: {
     title: '[RG2] a cluster that was founded again, and has changed its master unseen, contradicts no vote',
     network: [2, 2],
@@ -65,25 +66,31 @@ export const STALE_SCENES = {
   },
 } satisfies Record<string, Scene>
 
-/** @param registryMs how long the nodes run before the control plane does */
-function beyondTheLogs(when: string, registryMs: number): Scene {
+/**
+ * @param registryMs how long the nodes run before the control plane does
+ * @param apartMs how long master and standby then have no link
+ */
+function beyondTheLogs(when: string, registryMs: number, apartMs = 0): Scene {
   return {
-    title: `[RG2, RT11] the only member needs an operator if an archive shows that its disks are stale, ${when} the nodes have read it`,
+    title: `[RG2, RT11] the only member needs an operator if an archive shows that its disks are stale, ${when}`,
     network: [1, 2],
     play(play) {
-      const { world, hosts, standby } = play
+      const { world, hosts, master, standby } = play
       const putBack = snapshot(play, hosts)
       for (const _ of [1, 2, 3]) play.demandVote('the chain runs')
       for (const host of hosts) host.archive = Object.assign(standby.disk.copy(), { entries: [] })
       play.demandVote('a block that no archive has')
       putBack()
       play.deciding.stop()
+      if (apartMs > 0) world.cut(master.node, standby.node)
       play.start()
       for (const host of hosts) playLaterBlocks(world, host)
       play.run(registryMs)
       loseRegistry(play)
       const since = world.now
       const votes = () => world.watch.votedAt.get(play.cluster)! > since
+      play.run(apartMs)
+      if (apartMs > 0) world.mend(master.node, standby.node)
       play.forbid('RG2 no block is given up without an operator', 70_000, votes)
       for (let steps = 0; steps < 3 && !play.run(8_000, votes); steps++) followAdvice(play)
       play.demandVote('the member votes again')
