@@ -112,7 +112,7 @@ test('[CLI6, LE16, LE17] assets, signatures and proposals are submitted as lines
   expect(await answer('balance', `${bob.publicKey}/c1/eur`)).toBe(40)
   expect(await answer('asset', 'c1/eur')).toMatchObject({ limit: 500 })
 
-  const both = { parties: [ann.publicKey, bob.publicKey], threshold: 2 }
+  const both = { parties: [ann, bob].map(({ publicKey }) => formatAccount(publicKey)), threshold: 2 }
   const give = { give: { key: 'invoice/1', writers: both } }
   expect(await submit(at('ann.json'), give, { countersign: { key: 'invoice/1', version: 1 } })).toMatchObject({
     status: 0,

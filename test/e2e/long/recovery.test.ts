@@ -517,7 +517,7 @@ test('[RG6, RC4] a lone master is lost: its stale standby adopts the votes that 
   expect(network.logOf('c2-n1')).not.toContain('"equivocation"')
 })
 
-test('[RG13, RT11] all disks are old, and the node with the later archive starts last: its blocks are kept', async () => {
+test('[RG13, RT11] all disks are old, and the node with the later archive starts last: one command goes on with its blocks', async () => {
   const nodes = ['c1-n1', 'c1-n2', 'c1-n3']
   const { network, ...ann } = await started([3], {
     prepare: ({ nodes, folder }) =>
@@ -538,6 +538,8 @@ test('[RG13, RT11] all disks are old, and the node with the later archive starts
   await ann.start(PLANE, 'c1-n1', 'c1-n2')
   await ann.decidesNothing('c1-n1', 'c1-n2')
   await ann.start('c1-n3')
+  // The archive shows that the logs are stale, but not that it has the last block.
+  await ann.follow('c1-n1', 'baton recovery continue c1')
   await acknowledgedHeight(network)
   await network.agreed()
   await ann.reads('today', 'c1-n1')
