@@ -25,6 +25,7 @@ import { CLUSTERS, provenChangesOf } from '../../support/samples/signed-chain.ts
 import { type Call, lyingTo, pathsOf } from '../../unit/client/lies.ts'
 import { BUYER, HEIR, type Json, provingNode, SELLER, sellInvoice } from '../../unit/client/proving-node.ts'
 import { inKeyOrder, ODD_KEYS, ODD_PREFIXES, writeRecords } from '../../unit/client/records.ts'
+import { publicKey } from '../../unit/ledger/ledger-network.ts'
 import { Cases } from '../../verifier/cases.ts'
 
 const [java, node] = await Promise.all([startJava(), provingNode()])
@@ -155,6 +156,17 @@ test('[API21, API31] whatever a node says, a read returns the truth or fails', a
   await lying.inEachField(2)
   await lying.inAnyField(500)
 }, 600_000)
+
+test('[API36] the balance of an asset that does not exist is not found, and an empty one is 0', async () => {
+  const client = await clientOf([node.url])
+  const balance = (asset: string) => client.call('read', { path: `balance/${publicKey(99)}/${asset}` })
+  expect(await balance('c1/eur')).toMatchObject({ value: 0 })
+  await expect(balance('c1/none')).rejects.toMatchObject({
+    type: 'NotFoundException',
+    code: 'NOT_FOUND',
+    message: expect.stringContaining('there is no asset c1/none'),
+  })
+})
 
 test('[API35] it lists the same pages as the node, and takes no changed entry', async () => {
   const own = await provingNode()

@@ -3,6 +3,7 @@ import { describeObjection } from '@baton/shared/core/mastership/signer/sign-gat
 import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
 import { votingIn, votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
+import { engineReportSchema } from '@baton/shared/wire/control-schemas'
 import { expect, test } from 'vitest'
 import { engineReasons, watchEngine } from '../../../node-runtime/src/daemon/engines/engine-status.ts'
 import { healthOf } from '../../../node-runtime/src/daemon/status/health.ts'
@@ -47,8 +48,18 @@ test.each([
   ['takes-part', 'the probe of the master succeeds', [exec(MASTER, null), exec(STANDBY, 'no')]],
   ['held-back', 'the fence of the master fails', [exec(MASTER, 'fence has failed'), exec(STANDBY, null)]],
   ['unknown', 'only the probe of a standby succeeds', [exec(STANDBY, null)]],
+  ['unknown', 'the node that the registry names does not lead', [{ ...exec(MASTER, null), isIdle: true as const }]],
 ])('[SG8] %s: %s', (state, _, engines) => {
   expect(votingOf(engines, MASTER).state).toBe(state)
+})
+
+test('[SG8, WL6] the votes of a guarded engine count as guarded only while its node leads', () => {
+  const voting = (more: object) => {
+    const engine = engineReportSchema.parse({ kind: 'guarded', problem: null, chain: null, ...more })
+    return votingOf([{ node: MASTER, ...engine }], MASTER)
+  }
+  expect(voting({})).toEqual({ state: 'takes-part', why: null, chain: null, isGuarded: true })
+  expect(voting({ isIdle: true })).toEqual({ state: 'unknown', why: null, chain: null })
 })
 
 test('[SG8] the first line has the verdict, and only figures that are known', () => {
