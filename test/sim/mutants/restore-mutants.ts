@@ -365,8 +365,18 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'stale-logs-roll-forward',
     'the only member goes on from the end of an archive that is ahead of its logs',
     sceneSpec('archiveAfterReturn'),
-    off('node/restart/master.ts', 'tip > logged + 1'),
+    off('node/recovery/binding-acts.ts', 'tip > logged + 1'),
   ),
+  defect('stale-log-counts', 'a recovery counts a log that an archive has overtaken', sceneSpec('archiveInRecovery'), [
+    'node/log/receive-log-transfer.ts',
+    'isBehind || ',
+    '',
+  ]),
+  defect('stale-logs-end-recovery', 'logs that have proven stale end a recovery', sceneSpec('archiveAfterLogs'), [
+    'node/recovery/ending.ts',
+    ' && !isDoubted',
+    '',
+  ]),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [
     'node/restart/machine.ts',
     '?? { tip: 0 }',

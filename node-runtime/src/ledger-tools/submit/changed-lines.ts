@@ -1,51 +1,41 @@
 /** CLI21: lines that were executed have left the file, so it is a new list or a corrected one. This finds the lines for which that makes a difference. */
 
+import { toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { PublicKey } from '@baton/shared/base/ids'
-import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { hasReference } from '@baton/shared/core/ledger/owned/references'
-import { type AnyAction, isToSeal } from '../../client/action.ts'
-import type { BatonClient } from '../../client/baton-client.ts'
-import { nullFor } from '../../client/proof-source.ts'
-import { inBatches } from '../../platform/at-once.ts'
+import type { AnyAction } from '../../client/action.ts'
 import { type InputLine, nameOf } from '../input/input-line.ts'
-import { shortDigest } from '../input/table/key-doubts.ts'
-import { actionsIn, digestOf, isPayment, plainReferences, withoutReferences } from './line-digest.ts'
+import { Counts } from './counts.ts'
+import { actionsIn, digestOf, plainReferences, proposedIn, withoutReferences } from './line-digest.ts'
 import type { Plan } from './plan.ts'
 import { readLine } from './prepare-line.ts'
 import type { Progress } from './progress.ts'
 import { contentOf } from './progress-entries.ts'
 import type { Terminal } from './terminal.ts'
 
-const LOOKUPS_AT_ONCE = 32
-
 interface Changed {
   readonly plan: Plan
   readonly progress: Progress
   readonly signer: PublicKey | null
-  readonly client: Pick<BatonClient, 'query'>
   readonly terminal: Terminal
   readonly lines: () => AsyncIterable<InputLine>
 }
 
-/** Asks before a payment is made again under a corrected reference, and before a `put` is skipped whose record has another value by now. */
+/** A payment that has left the file. Its list ends with a complete run. `isEdit`: other lines of that list are still there. */
+interface GonePayment {
+  readonly reference: string
+  readonly list: { isEdit: boolean; lines: number }
+}
+
+/** Asks before a payment is made again under a corrected reference, and before a `put` is skipped whose record another line has written since. */
 export async function confirmChangedLines(changed: Changed): Promise<void> {
-  const { plan, progress, signer, client, terminal } = changed
+  const { plan, progress, signer, terminal } = changed
   const sent = progress.taken()
-  const gone = sent.missingIn(plan.lines)
-  if (gone === 0) return
-  const isOtherList = gone === sent.total
-  const digest = (actions: readonly AnyAction[]) => digestOf({ kind: 'actions', actions }, signer)
-  /** The references of the payments that are gone, by the digest without them. */
-  const paid = new Map<string, string>()
-  for (const entry of progress.payments()) {
-    if (!entry.lines.some((one) => sent.of(one) > plan.lines.of(one))) continue
-    // A file has no actions of members.
-    for (const action of contentOf(entry).actions as readonly AnyAction[])
-      if (isPayment(action) && hasReference(action) && plan.lines.of(digest([action])) === 0)
-        paid.set(digest(withoutReferences([action])), plainReferences([action])[0]!)
-  }
-  /** The last line that writes each record, if it is skipped. Null: the value is sealed, and cannot be compared. */
-  const skipped = new Map<string, { readonly line: string; readonly value: number | null }>()
+  if (sent.missingIn(plan.lines) === 0) return
+  const { paid, overwritten } = goneIn(changed, sent)
+  /** By record: the line that writes it last, and would be skipped. */
+  const outdated = new Map<string, string>()
   let repeat: string | null = null
   for await (const line of changed.lines()) {
     const content = readLine(line)
@@ -53,16 +43,20 @@ export async function confirmChangedLines(changed: Changed): Promise<void> {
     const isSkipped = sent.take(digestOf(content.value, signer))
     const actions = actionsIn(content.value)
     for (const action of actions) {
-      // The ledger would not execute these again.
-      const isOnce = actions.some(hasReference) || (action.kind === 'put' && action.ifVersion !== undefined)
-      if (action.kind === 'put' && isSkipped && !isOnce)
-        skipped.set(action.key, { line: nameOf(line), value: isToSeal(action) ? null : shortDigest(action.value) })
-      else if (action.kind === 'put') skipped.delete(action.key)
-      if (isSkipped || paid.size === 0 || !hasReference(action)) continue
-      const [before, now] = [paid.get(digest(withoutReferences([action]))), plainReferences([action])[0]!]
-      // A list that shares no line with the last one may well pay the same amounts, as salaries do. But a file may have been cut off in a reference.
-      if (before !== undefined && (!isOtherList || now.startsWith(before)))
-        repeat ??= `${now === before ? 'only spelled differently' : 'different'}, first in ${nameOf(line)}`
+      if (action.kind !== 'put') continue
+      const record = digestOfKey(action.key)
+      if (!isSkipped) {
+        overwritten.add(record)
+        outdated.delete(action.key)
+      }
+      // The ledger would not execute a line with a version or a reference again.
+      else if (overwritten.of(record) > 0 && action.ifVersion === undefined && !actions.some(hasReference))
+        outdated.set(action.key, nameOf(line))
+    }
+    for (const { bare, reference } of isSkipped || paid.size === 0 ? [] : referencedIn(actions, signer)) {
+      const gone = paid.get(bare)
+      if (gone !== undefined && isCorrection(gone, reference))
+        repeat ??= `${reference === gone.reference ? 'only spelled differently' : 'different'}, first in ${nameOf(line)}`
     }
   }
   if (repeat !== null)
@@ -70,14 +64,57 @@ export async function confirmChangedLines(changed: Changed): Promise<void> {
       `this would repeat payments that ${progress.file} shows as sent, with references that were ${repeat}`,
       'restore the references as they were. If they are new payments, add --yes',
     )
-  const differs = await inBatches([...skipped], LOOKUPS_AT_ONCE, async ([key, { value }]) => {
-    const found = (await client.query(`record/${key}`).catch(nullFor('BAD_REQUEST')))?.value as RecordEntry | null
-    return value === null || found == null || shortDigest(found.value) !== value
-  })
-  const [key, { line } = { line: null }] = [...skipped][differs.indexOf(true)] ?? []
-  if (line !== null)
+  const [[key, line] = []] = outdated
+  if (line !== undefined)
     await terminal.confirm(
-      `the file has changed, and ${line} would be skipped because ${progress.file} shows it as executed. But the record ${JSON.stringify(key)} may have another value by now`,
-      'if this is a new list, add --restart, which executes every line. If it is a corrected one, add --yes',
+      `${line} would be skipped, because ${progress.file} shows it as executed. But the record ${JSON.stringify(key)} would end with the value of another line`,
+      'if this is a new list, add --restart, which executes every line. To skip the line, add --yes',
+      'skip',
     )
+}
+
+/** A new list may well pay the same amounts as the last one, as salaries do. But a file of one line may have been cut off in its reference. */
+function isCorrection({ reference: before, list }: GonePayment, now: string): boolean {
+  return list.isEdit || now === before || (list.lines === 1 && now.startsWith(before))
+}
+
+/** The payments that have left the file, by their digests without a reference, and the records whose last writer has left it. */
+function goneIn({ plan, progress, signer }: Changed, sent: Counts) {
+  const paid = new Map<string, GonePayment>()
+  const overwritten = new Counts()
+  let list = { isEdit: false, lines: 0 }
+  for (const entry of progress.entries()) {
+    if ('complete' in entry && entry.complete) list = { isEdit: false, lines: 0 }
+    if (!('sent' in entry)) continue
+    // A file has no actions of members.
+    const all = contentOf(entry).actions as readonly AnyAction[]
+    for (const [at, digest] of entry.lines.entries()) {
+      if (sent.of(digest) === 0) continue
+      const isGone = plan.lines.of(digest) === 0
+      // A transaction has one line, or one action for each line.
+      const actions = entry.lines.length === 1 ? all : all.slice(at, at + 1)
+      list.lines += 1
+      list.isEdit ||= !isGone
+      for (const action of actions) {
+        if (action.kind !== 'put') continue
+        const record = digestOfKey(action.key)
+        overwritten.take(record)
+        if (isGone) overwritten.add(record)
+      }
+      for (const { bare, reference } of isGone ? referencedIn(actions, signer) : []) paid.set(bare, { reference, list })
+    }
+  }
+  return { paid, overwritten }
+}
+
+function referencedIn(actions: readonly AnyAction[], signer: PublicKey | null) {
+  const references = plainReferences(actions.flatMap(proposedIn))
+  if (references.length === 0) return []
+  return [
+    { bare: digestOf({ kind: 'actions', actions: withoutReferences(actions) }, signer), reference: `${references}` },
+  ]
+}
+
+function digestOfKey(key: string): string {
+  return sha256(toUtf8(key)).slice(0, 16)
 }

@@ -49,6 +49,11 @@ export class PaymentChecks {
     this.#client = client
   }
 
+  /** The key needs no question. */
+  knows(key: string): void {
+    this.#receivers.set(key, null)
+  }
+
   /** Takes each line, in order. */
   take(line: InputLine, content: Result<LineContent>): void {
     this.#lines += 1
@@ -59,7 +64,7 @@ export class PaymentChecks {
     }
     const actions = actionsIn(content.value).flatMap(proposedIn)
     for (const action of actions) {
-      if (action.kind === 'admit') this.#receivers.set(action.key, null)
+      if (action.kind === 'admit') this.knows(action.key)
       if ('amount' in action) this.#addUp(action.kind, 'asset' in action ? (action.asset ?? null) : null, action.amount)
       for (const one of receiversOf(action)) {
         if (one.to.startsWith('member:') || this.#receivers.has(one.to) || !line.text.includes(one.to)) continue
@@ -151,11 +156,10 @@ export class PaymentChecks {
   }
 }
 
-/** Who gets money, or the right to write or recover something. */
+/** Who gets money or a record. */
 function receiversOf(action: AnyAction): readonly Receiving[] {
-  if ('to' in action) return [action]
-  const writers = action.kind === 'give' ? action.writers.parties : []
-  return [...writers, ...(('recovery' in action && action.recovery?.parties) || [])].map((to) => ({ to }))
+  if (action.kind === 'give') return action.writers.parties.map((to) => ({ to }))
+  return 'to' in action ? [action] : []
 }
 
 /** A member has admitted the key or owns it, or the key holds something. */

@@ -60,6 +60,7 @@ export async function planOf(
   const doubted = new Listed<InputLine>(DOUBTS_TOLD)
   let total = 0
   let plain: readonly string[] = []
+  if (signer !== null) checks.knows(signer)
   for await (const line of input) {
     total += 1
     if (line.doubt !== undefined) doubted.add(line)

@@ -71,12 +71,11 @@ export class Progress implements Journal {
     return this.#paying
   }
 
-  /** All transactions with payments, read from the file. */
-  *payments(): Generator<Sent> {
-    if (this.#paying.length === 0) return
+  /** Reads the file again. */
+  *entries(): Generator<Entry> {
     for (const text of wholeLines(this.file)) {
       const entry = readEntry(text)
-      if (entry !== null && 'sent' in entry && entry.pays) yield entry
+      if (entry !== null) yield entry
     }
   }
 
@@ -106,9 +105,7 @@ export class Progress implements Journal {
     const [open, doubted] = [new Map<string, Sent>(), new Map<string, Doubted>()]
     /** Lines that a transaction of another file or run has executed. */
     const skipped = new Counts()
-    for (const text of wholeLines(this.file)) {
-      const entry = readEntry(text)
-      if (entry === null) continue
+    for (const entry of this.entries()) {
       if ('sent' in entry) {
         open.set(entry.sent, entry)
         doubted.delete(entry.sent)

@@ -8,7 +8,7 @@ import { CLEAR } from './report.ts'
 export interface Terminal {
   tell(text: string): void
   /** Returns when a person or `--yes` accepts it. @throws BatonError BAD_REQUEST */
-  confirm(what: string, remedy: string): Promise<void>
+  confirm(what: string, remedy: string, word?: string): Promise<void>
 }
 
 export function terminalOf({ yes, json }: { readonly yes?: boolean; readonly json?: boolean }): Terminal {
@@ -16,11 +16,11 @@ export function terminalOf({ yes, json }: { readonly yes?: boolean; readonly jso
     void process.stderr.write(json ? `${JSON.stringify({ note: text })}\n` : `${CLEAR}${inertLines(text)}\n`)
   return {
     tell,
-    async confirm(what, remedy) {
+    async confirm(what, remedy, word = 'pay') {
       if (yes === true) return tell(`confirmed by --yes: ${what}`)
       if (!process.stdin.isTTY) throw new BatonError('BAD_REQUEST', what, { remedy })
       tell(`warning: ${oneLine(what)}\n  do:  ${remedy}`)
-      await confirm('pay', false)
+      await confirm(word, false)
     },
   }
 }

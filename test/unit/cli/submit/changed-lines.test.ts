@@ -1,6 +1,6 @@
 /** Files that change between two runs, with default options. */
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { account, hireClerk, pay, payee } from './clerk.ts'
+import { account, hireClerk, PAYER, pay, payee } from './clerk.ts'
 
 async function hired() {
   const clerk = await hireClerk(4, 10_000)
@@ -14,11 +14,11 @@ async function hired() {
 const put = (key: string, value: string) => JSON.stringify({ put: { key, value } })
 const refused = (why: string) => ({ status: 65, said: expect.stringContaining(why) })
 
-test('[CLI21] a new list under an old name asks before it skips a record that has another value by now', async () => {
+test('[CLI21] a new list under an old name asks before it skips a record that another line has overwritten', async () => {
   const { run, node } = await hired()
   for (const value of ['open', 'blocked']) expect((await run([put('same', '1'), put('k', value)])).status).toBe(0)
   const third = [put('same', '1'), put('k', 'open')]
-  expect(await run(third)).toEqual(refused('the record "k" may have another value'))
+  expect(await run(third)).toEqual(refused('the record "k" would end with the value of another line'))
   expect((await run(third, { restart: true })).status).toBe(0)
   expect(node.read('record/k')).toMatchObject({ value: 'open' })
 })
@@ -64,4 +64,21 @@ test('[CLI21] a record is not given to a key without a checksum that the ledger 
   const give = (to: string) => JSON.stringify({ give: { key: 'k', writers: { parties: [to], threshold: 1 } } })
   expect(await run([put('k', '1'), give(payee(9))])).toMatchObject({ status: 65 })
   expect(await run([put('k', '1'), give(account(9))])).toMatchObject({ status: 0 })
+})
+
+test('[CLI21] a new line above a skipped one of the same record needs a confirmation', async () => {
+  const { run } = await hired()
+  await run([put('k', 'open'), put('x', '1')])
+  expect(await run([put('k', 'blocked'), put('k', 'open')])).toEqual(refused('line 2 would be skipped'))
+})
+
+test('[CLI21] the rest of a new list with equal payments needs no confirmation', async () => {
+  const { run, received, node } = await hired()
+  const list = (month: string) => [1, 2].map((to) => pay(to, 3_000, { reference: `${month}-${to}` }))
+  await run(list('jan'))
+  await run(list('feb'))
+  expect(received(1, 2)).toEqual([6_000, 3_000])
+  node.fund(PAYER, 10_000)
+  expect((await run(list('feb'))).status).toBe(0)
+  expect(received(1, 2)).toEqual([6_000, 6_000])
 })

@@ -12,7 +12,7 @@ import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
-import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/binding-acts.ts'
+import { bindingActs, covers, described, isWhole, logsRead, provesStale } from '../recovery/binding-acts.ts'
 import { hasWitnesses, lastClean, marked } from '../recovery/ending.ts'
 import { expectTransfer, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
@@ -70,7 +70,7 @@ function isStale({ syncSet, lengths = [] }: LastClean, node: NodeId, length: num
 function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {
   const { recovery } = step.state
   if (recovery === null) return
-  const before = message.first
+  const before: IncomingTransfer | undefined = message.first
     ? { end: message.after, contents: [], records: NOTHING_COPIED }
     : recovery.incoming.get(from)
   if (before === undefined || before.end.hash !== message.after.hash) return
@@ -88,7 +88,8 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   // Compaction may now remove the drafts of other senders.
   if (adoptCopy(step, incoming.records)) restartTransfers(step)
   const counts = marked(clean).includes(from) && isWhole(message, clean)
-  const isShort = counts && isStale(clean, from, incoming.end.index)
+  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.decided ?? Infinity)
+  const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort) readLog(step, from, incoming.contents, clean)
   else salvage(step, from, incoming.contents)
@@ -97,7 +98,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
 /** Null when the entries do not continue the log, or are too many or unreadable. */
 function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
   let contents = [...before.contents]
-  let { end, records } = before
+  let { end, records, decided } = before
   for (const entry of entries) {
     if (entry.index !== end.index + 1 || entry.previous !== end.hash) return null
     end = { index: entry.index, hash: entry.hash }
@@ -105,10 +106,12 @@ function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogT
     if (!content.ok) return null
     // The sender took over a log in an earlier recovery, which replaced its acts.
     if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
+    const certificate = content.value.kind === 'decided' ? decodeCertificate(content.value.certificate) : null
+    if (certificate?.ok) decided = Math.max(decided ?? 0, certificate.value.height)
     if (isOfUse(step, content.value)) contents.push(content.value)
     if (content.value.kind === 'records') records = copyRecords(step, records, entry.index, content.value)
   }
-  return contents.length <= LIMITS.transferEntries ? { end, contents, records } : null
+  return contents.length <= LIMITS.transferEntries ? { end, contents, records, decided } : null
 }
 
 function isOfUse(step: CurrentStep, content: EntryContent): boolean {

@@ -39,6 +39,8 @@ export interface LoggedSignature {
 
 /** What has arrived of one log: its end so far, and its entries above this master's tip. */
 export interface IncomingTransfer {
+  /** The highest decided height in the entries so far. */
+  readonly decided?: number | undefined
   readonly end: LogPosition
   readonly contents: readonly EntryContent[]
   readonly records: CopiedRecords

@@ -18,6 +18,7 @@ import { runGuard } from '../log/run-guard.ts'
 import { endTransfer } from '../log/send-log-transfer.ts'
 import { loseSignatures } from '../log/sign-for-engine.ts'
 import { informAll, wantCurrentHeight } from '../peers/masters.ts'
+import { mustRecover } from '../recovery/binding-acts.ts'
 import { acknowledgeEpochs } from '../recovery/epoch-ack.ts'
 import { beginRecovery, dropRecovery } from '../recovery/recovery.ts'
 import { everyNode } from '../restart/known-nodes.ts'
@@ -55,12 +56,9 @@ export function resumeLeading(step: CurrentStep): void {
 
 /** RG2: a returning master has read every log that counts. */
 export function leadAgain(step: CurrentStep): void {
-  const { guard, config, election, peers, log } = step.state
+  const { guard, election } = step.state
   assert(guard.role.kind === 'returning', 'RG2: only a returning master leads again')
-  // A grant on disk may say `recovering`. That the recovery has ended is stored separately.
-  const known = peers.masterships.get(config.election.cluster)
-  const ended = log.recovered !== null && sameToken(log.recovered, guard.token)
-  lead(step, guard.role.required, known?.recovering === true && sameToken(known, guard.token) && !ended)
+  lead(step, guard.role.required, mustRecover(step.state))
   // The registry may have changed during the wait, and a request must name its version (RG1).
   if (election.view !== null) followSyncSet(step, election.view)
 }

@@ -1,18 +1,36 @@
 /** Which acts in the log bind this cluster, and whether a log is complete enough to end a recovery (RC3). */
 
-import { compareTokens } from '../../../base/ids.ts'
+import { compareTokens, sameToken } from '../../../base/ids.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import type { ActContent } from '../../chain/consensus/resume.ts'
 import type { LoggedAct, TransferMark } from '../log/types.ts'
 import { type NodeState, tipHeight } from '../state.ts'
+import { votersOf } from '../voters.ts'
 import type { LogOrigin } from './types.ts'
 
 /** True if nothing was cut from the log or written to it since the last clean epoch. An empty log proves nothing. */
 export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): boolean {
   if (crossed !== null && compareTokens(crossed, clean.token) > 0) return false
   return lastToken.epoch > 0 && compareTokens(lastToken, clean.token) <= 0
+}
+
+/**
+ * A sole voter decides a block only when its sync set holds the decision of the one before. So logs that end earlier are stale, and no other member can tell
+ * whether the copy has the last block. The votes of a signer do not depend on these blocks (SG10).
+ */
+export function provesStale(state: NodeState, logged: number): boolean {
+  const tip = tipHeight(state)
+  const isSole = () => votersOf(state, tip).every((cluster) => cluster === state.config.election.cluster)
+  return tip > logged + 1 && state.config.signs !== true && isSole()
+}
+
+/** Whether the grant of this master says `recovering`, and the recovery has not ended. That end is stored separately. */
+export function mustRecover({ peers, config, guard, log }: NodeState): boolean {
+  const known = peers.masterships.get(config.election.cluster)
+  const ended = log.recovered !== null && sameToken(log.recovered, guard.token)
+  return known?.recovering === true && sameToken(known, guard.token) && !ended
 }
 
 /**

@@ -24,7 +24,9 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
   if (recovery === null) return null
   const log = witnessedLog(state, now)
   const missing = missingLogs(state)
-  if (log !== null && missing.length === 0) return { kind: 'log', from: log.from }
+  // Logs that are all read may still have proven stale since. Only other members could then tell how far the chain had come.
+  const isDoubted = recovery.hasStaleLog === true && config.signs !== true && !hasWitnesses(state)
+  if (log !== null && missing.length === 0 && !isDoubted) return { kind: 'log', from: log.from }
   // WL4: no block of Baton's own chain outdates the records of an engine.
   if (config.keepsRecords === true) return null
   const tip = tipHeight(state)

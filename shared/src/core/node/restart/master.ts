@@ -11,10 +11,10 @@ import { runGuard } from '../log/run-guard.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { awaitsCopy, unheardPromises } from '../peers/later-copies.ts'
 import { highestPeerHeight } from '../peers/peer-heights.ts'
-import { isLogged } from '../recovery/binding-acts.ts'
+import { isLogged, mustRecover, provesStale } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { hasLeft, isQuorumWith, otherVotersBut, votersOf } from '../voters.ts'
+import { hasLeft, isQuorumWith, otherVotersBut } from '../voters.ts'
 import type { Restart, RestartInput, Verdict } from './types.ts'
 
 type Phase<Name extends Restart['kind']> = Extract<Restart, { readonly kind: Name }>
@@ -37,7 +37,10 @@ export function lackedLogs({ restart: { phase }, guard }: NodeState): readonly N
 /** No time ends this phase: a log that is not read may have a vote that this disk has lost. A master that lacks one asks for a recovery. */
 export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | Verdict {
   if (awaited(step.state.guard).length > 0 || !isSettled(step.state)) return waits(step, phase)
-  const logged = loggedHeight(step.state) ?? tipHeight(step.state)
+  // Fetched blocks are logged late, so the last decision in the log need not be the highest.
+  const { executedAt } = step.state.log
+  const last = loggedHeight(step.state) ?? tipHeight(step.state)
+  const logged = executedAt.reduce((most, { height }) => Math.max(most, height), last)
   return { kind: 'checking', logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
@@ -76,21 +79,11 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   const isDone =
     (tip >= phase.height && lacksNone && !awaitsLongerLog(step.state, step.context.now)) || hasLeft(step.state)
   if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
-  if (provesStale(step.state, phase.logged))
+  if (!mustRecover(step.state) && provesStale(step.state, phase.logged))
     return { kind: 'giveUp', why: `the logs of its sync set end at block ${phase.logged}, but a copy has block ${tip}` }
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
   // MB24: these blocks have changed the voters.
   return { kind: 'checking', logged: phase.logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
-}
-
-/**
- * A sole voter decides a block only when its sync set holds the decision of the one before. So logs that end earlier are stale, and no other member can tell
- * whether the copy has the last block. The votes of a signer do not depend on these blocks (SG10).
- */
-function provesStale(state: NodeState, logged: number): boolean {
-  const tip = tipHeight(state)
-  const isSole = () => votersOf(state, tip).every((cluster) => cluster === state.config.election.cluster)
-  return tip > logged + 1 && state.config.signs !== true && isSole()
 }
 
 /**
