@@ -34,7 +34,7 @@ export const STALE_SCENES = {
   },
   archiveBeforeReturn: beyondTheLogs('before the nodes have read it', 0),
   archiveAfterReturn: beyondTheLogs('after the nodes have read it', 8_000),
-  archiveInRecovery: beyondTheLogs('and its master recovers before the standby links', 0, 10_000),
+  archiveInRecovery: beyondTheLogs('and its master recovers before the standby links', 8_000, 10_000),
   archiveAfterLogs: beyondTheLogs('and its recovering master has read both logs before the archive', 0, 1_500),
   foundedAgain: {
     title: '[RG2] a cluster that was founded again, and has changed its master unseen, contradicts no vote',
