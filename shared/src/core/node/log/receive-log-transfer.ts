@@ -14,7 +14,7 @@ import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { bindingActs, covers, described, isWhole, logsRead, provesStale } from '../recovery/binding-acts.ts'
 import { hasWitnesses, lastClean, marked } from '../recovery/ending.ts'
-import { expectTransfer, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
+import { expectTransfer, noteCurrentLog, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken, lowersHeight } from './interpret.ts'
 import { logBody, logDecided } from './log-entries.ts'
@@ -91,6 +91,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.decided ?? Infinity)
   const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
+  if (counts && !isShort && clean.syncSet.includes(from)) noteCurrentLog(step)
   if (counts && !isShort) readLog(step, from, incoming.contents, clean)
   else salvage(step, from, incoming.contents)
 }

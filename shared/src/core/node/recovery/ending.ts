@@ -24,8 +24,8 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
   if (recovery === null) return null
   const log = witnessedLog(state, now)
   const missing = missingLogs(state)
-  // Logs that are all read may still have proven stale since. Only other members could then tell how far the chain had come.
-  const isDoubted = recovery.hasStaleLog === true && config.signs !== true && !hasWitnesses(state)
+  // A copy may have overtaken all logs since they were read. Only other members could then tell how far the chain had come.
+  const isDoubted = recovery.isOvertaken === true && config.signs !== true && !hasWitnesses(state)
   if (log !== null && missing.length === 0 && !isDoubted) return { kind: 'log', from: log.from }
   // WL4: no block of Baton's own chain outdates the records of an engine.
   if (config.keepsRecords === true) return null

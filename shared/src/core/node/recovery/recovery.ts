@@ -223,5 +223,12 @@ export function compareWithLogs(step: CurrentStep, { height, round, block, votes
   const own = votes.find(({ cluster }) => cluster === state.config.election.cluster)
   if (!clean || own === undefined || !sameToken(own, clean.token) || state.log.decided.has(height)) return
   const isRead = logsRead(state, clean).some(({ from }) => clean.syncSet.includes(from))
-  if (isRead && !isLogged(bindingActs(state), { ...own, height, round, block, type: 'precommit' })) noteStaleLog(step)
+  if (isRead && !isLogged(bindingActs(state), { ...own, height, round, block, type: 'precommit' }))
+    setRecovery(step, { ...state.recovery!, hasStaleLog: true, isOvertaken: true })
+}
+
+/** A log of the sync set has arrived that reaches as far as the fetched blocks. */
+export function noteCurrentLog(step: CurrentStep): void {
+  const { recovery } = step.state
+  if (recovery !== null) setRecovery(step, { ...recovery, isOvertaken: false })
 }
