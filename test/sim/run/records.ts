@@ -2,8 +2,9 @@
 
 import { type ClusterId, sameToken } from '@baton/shared/base/ids'
 import { describeWorld } from '../../support/world/checks.ts'
-import { fenceDeadHosts } from '../../support/world/fencing.ts'
+import { advisedFence, fenceDeadHosts } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
+import { isFrozen } from '../../support/world/invariants/scene.ts'
 import type { Programs } from '../../support/world/programs.ts'
 import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
@@ -92,6 +93,9 @@ export function judgeRecords(world: World, programs: Programs, spec: RunSpec, is
 function helpRecovery(world: World, cluster: ClusterId, since: number): void {
   const [authority, master] = [world.authorities.get(cluster)!, world.masterOf(cluster)]
   const { registry } = authority.state
+  // After a fork within the limit, the script of a disaster has ended before its operator has restored every registry.
+  const advised = advisedFence(world, authority)
+  if (isFrozen(registry) && advised !== null) authority.operate(advised)
   if (master === null) fenceDeadHosts(world, authority)
   if (master === null || registry.status !== 'founded' || registry.recovery === null) return
   const isStuck = master.events.some(

@@ -23,7 +23,12 @@ export function repairHeight(step: CurrentStep): void {
   // An idle master also asks, but less often. Otherwise it would notice a missed decision only with the next block.
   setTimer(step, 'repair', consensus.kind === 'waiting' ? IDLE_REPAIR_MS : repairMs(step.state, 'repairAgain'))
   const patience = fetchIfBehind(step) ? FETCH_MS : REPAIR_MS
-  if (step.context.now - heights.heightSince >= patience) wantCurrentHeight(step)
+  const { now } = step.context
+  // The wait for work does not make a first round late. Each needless question brings votes or blocks from all other masters.
+  const isFirstRound = (consensus.kind === 'running' || consensus.kind === 'decided') && consensus.round === 0
+  const earlyMs = isFirstRound ? (heights.roundSince ?? 0) + REPAIR_MS - now : 0
+  if (earlyMs > 0) setTimer(step, 'repair', Math.ceil(earlyMs) as Ms)
+  else if (now - heights.heightSince >= patience) wantCurrentHeight(step)
 }
 
 /** GU5: fetches the missing blocks if a peer is known to have decided more. Returns whether one has. */
