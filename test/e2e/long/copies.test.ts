@@ -203,7 +203,7 @@ test('[RG8] a lost control plane comes back frozen from its backup and from what
 test('[RT11, RG8] with all disks and the control plane lost, an archive with blocks of a later master is kept across the new generation', {
   timeout: TEST_MS,
 }, async () => {
-  const { network, write, filesOf, at, has, archived } = await member(2, { archives: true })
+  const { network, write, filesOf, at, operate, has, archived } = await member(2, { archives: true })
   await archived('first')
   await network.node(N1).kill()
   await network.master('c1', 2)
@@ -217,6 +217,10 @@ test('[RT11, RG8] with all disks and the control plane lost, an archive with blo
   network.start(N1)
   network.start('c1-n2')
   await expect.poll(() => has(N1, 'last').catch(() => false), SOON).toBe(true)
+  // No disk is left, so only an operator can accept that the archive is the end.
+  const status = async () => (await baton('status', '--url', filesOf(N1).apiAddress)).output
+  await expect.poll(status, SOON).toContain('baton recovery continue c1')
+  await must(operate('recovery', 'continue', 'c1'))
   const registry = async () => (await askArbiter(network, 'c1', (arbiter) => arbiter.status('c1'))).state
   await expect.poll(registry, SOON).toMatchObject({ generation: 1, frozen: null })
   await write('after')

@@ -79,11 +79,19 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   const isDone =
     (tip >= phase.height && lacksNone && !awaitsLongerLog(step.state, step.context.now)) || hasLeft(step.state)
   if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
-  if (!mustRecover(step.state) && provesStale(step.state, phase.logged))
-    return { kind: 'giveUp', why: `the logs of its sync set end at block ${phase.logged}, but a copy has block ${tip}` }
+  const stale = mustRecover(step.state) ? null : whyStale(step.state, phase.logged)
+  if (stale !== null) return { kind: 'giveUp', why: stale }
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
   // MB24: these blocks have changed the voters.
   return { kind: 'checking', logged: phase.logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
+}
+
+function whyStale(state: NodeState, logged: number): string | null {
+  const { role } = state.guard
+  if (role.kind === 'returning' && role.overtakenBy !== undefined)
+    return `the log of ${role.overtakenBy} begins after the logs of its sync set end`
+  if (!provesStale(state, logged)) return null
+  return `the logs of its sync set end at block ${logged}, but a copy has block ${tipHeight(state)}`
 }
 
 /**
