@@ -138,7 +138,7 @@ test('[RC6, RT10] a snapshot of the control plane forks the chain: status says s
   timeout: TEST_MS,
 }, async () => {
   const wiring = new Wiring()
-  const { network, write, filesOf, at } = await member(2, { wiring })
+  const { network, write, filesOf, at, operate } = await member(2, { wiring })
   await write('common')
   const { name: master } = await network.master('c1')
   const standby = master === N1 ? 'c1-n2' : N1
@@ -154,6 +154,8 @@ test('[RC6, RT10] a snapshot of the control plane forks the chain: status says s
   putBack(at('snapshot'), at('authority', 'state'))
   await network.startAuthority()
   wiring.mend()
+  // RG8: the control plane does not take the word of this standby alone.
+  await must(operate('fence', master))
   // The old master will log blocks of this side behind its own last one.
   for (let block = 0; block < 5; block++) await write('stays')
   network.start(master)
