@@ -1,5 +1,5 @@
 /** RG13: once all nodes reach one control plane, it must know their bars and pause, and a failover must work. An operator helps only where the manual says so. */
-import { compareTokens, sameToken, type Version } from '@baton/shared/base/ids'
+import { sameToken, type Version } from '@baton/shared/base/ids'
 import type { Created } from '@baton/shared/core/mastership/registry/types'
 import { namedToken } from '@baton/shared/core/node/peers/later-copies'
 import type { EdgeAuthority } from '../../support/world/authority.ts'
@@ -90,13 +90,7 @@ function endRecovery({ registry, deciding, world, stage, master, needsOperator }
   const isAdvised = () =>
     master.events.some(({ event }) => event.kind === 'recovery-stuck' && sameToken(event.token, registry))
   if (syncSet.length > 0 && !((needsAll || world.programs !== null) && isAdvised())) return
-  // RC3: the log of a node that has led this recovery before has changed, and counts as missing. Records allow no fallback.
-  const { token } = registry.recovery.lastClean
-  const hasLed = (host: Host) =>
-    host !== master &&
-    host.events.some(({ event }) => event.kind === 'recovery-began' && compareTokens(event.token, token) > 0)
-  const lacksLog = world.programs !== null && world.nodesOf(registry.cluster).some(hasLed)
-  if (deciding.givenUpBelow === null && !needsOperator && !lacksLog) return
+  if (deciding.givenUpBelow === null && !needsOperator) return
   const { recovery, guard, chain } = master.state
   const isAhead = ({ alive, state }: Host) => alive && state.chain.tip.height > chain.tip.height
   if (!master.alive || recovery === null || !sameToken(guard.token, registry) || stage.hosts.some(isAhead)) return

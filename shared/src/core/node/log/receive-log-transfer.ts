@@ -12,8 +12,8 @@ import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
-import { bindingActs, covers, described, isWhole, logsRead, provesStale } from '../recovery/binding-acts.ts'
-import { hasWitnesses, lastClean, marked } from '../recovery/ending.ts'
+import { bindingActs, covers, described, endMarks, isWhole, logsRead, provesStale } from '../recovery/binding-acts.ts'
+import { hasWitnesses, lastClean, marked, missingLogs } from '../recovery/ending.ts'
 import { expectTransfer, noteCurrentLog, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken, lowersHeight } from './interpret.ts'
@@ -37,7 +37,7 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
   // The registry has not yet said whose logs count. The sender repeats its offer until then.
   if (clean === null) return
   const read = logsRead(step.state, clean).find((mark) => mark.from === from)
-  if (read !== undefined) {
+  if (read !== undefined && isWhole(message, clean)) {
     const isHeld = guard.role.kind === 'leading' && guard.role.held >= read.index
     if (isHeld || isOnlyDisk(step.state)) releaseSender(step, from)
     return
@@ -92,13 +92,27 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort && clean.syncSet.includes(from)) noteCurrentLog(step)
-  if (counts && !isShort) readLog(step, from, incoming.contents, clean)
-  else salvage(step, from, incoming.contents)
+  if (counts && !isShort) {
+    readLog(step, from, incoming.contents, clean)
+    return
+  }
+  if (!isShort && !isBehind) readMarked(step, incoming, clean)
+  salvage(step, from, incoming.contents)
+}
+
+/** A log that has changed in this recovery no longer counts itself. But it has the acts of each log that an earlier master has marked in it as read. */
+function readMarked(step: CurrentStep, { marks = [], contents }: IncomingTransfer, clean: LastClean): void {
+  for (const { from } of endMarks(marks, clean)) {
+    const binding = bindingContents(step.state)
+    const agrees = covers(step.state, contents, binding) || covers(step.state, binding, contents)
+    if (agrees && missingLogs(step.state).includes(from)) readLog(step, from, contents, clean)
+  }
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
 function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
   let contents = [...before.contents]
+  const marks = [...(before.marks ?? [])]
   let { end, records, decided } = before
   for (const entry of entries) {
     if (entry.index !== end.index + 1 || entry.previous !== end.hash) return null
@@ -107,12 +121,13 @@ function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogT
     if (!content.ok) return null
     // The sender took over a log in an earlier recovery, which replaced its acts.
     if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
+    if (content.value.kind === 'legacy') marks.push({ ...content.value, index: entry.index, token: entry.token })
     const certificate = content.value.kind === 'decided' ? decodeCertificate(content.value.certificate) : null
     if (certificate?.ok) decided = Math.max(decided ?? 0, certificate.value.height)
     if (isOfUse(step, content.value)) contents.push(content.value)
     if (content.value.kind === 'records') records = copyRecords(step, records, entry.index, content.value)
   }
-  return contents.length <= LIMITS.transferEntries ? { end, contents, records, decided } : null
+  return contents.length <= LIMITS.transferEntries ? { end, contents, records, decided, marks } : null
 }
 
 function isOfUse(step: CurrentStep, content: EntryContent): boolean {

@@ -41,6 +41,7 @@ export interface LoggedSignature {
 export interface IncomingTransfer {
   /** The highest decided height in the entries so far. */
   readonly decided?: number | undefined
+  readonly marks?: readonly TransferMark[]
   readonly end: LogPosition
   readonly contents: readonly EntryContent[]
   readonly records: CopiedRecords

@@ -37,7 +37,11 @@ export function mustRecover({ peers, config, guard, log }: NodeState): boolean {
  * The end marks of the logs that masters of this recovery have read, oldest first. The acts of the last one include those of all others. Only a
  * follower can have a beginning without an end, and then the acts of the earlier logs are replaced by a part of them.
  */
-export function logsRead({ log: { transferMarks } }: NodeState, clean: LastClean): readonly TransferMark[] {
+export function logsRead({ log }: NodeState, clean: LastClean): readonly TransferMark[] {
+  return endMarks(log.transferMarks, clean)
+}
+
+export function endMarks(transferMarks: readonly TransferMark[], clean: LastClean): readonly TransferMark[] {
   const marks = transferMarks.filter(({ token }) => compareTokens(token, clean.token) > 0)
   const unfinished = marks.findLastIndex(({ part }, at) => part === 'begin' && marks[at + 1]?.part !== 'end')
   return marks.slice(unfinished + 1).filter(({ part }) => part === 'end')

@@ -21,7 +21,7 @@ type Cell<Phase extends PhaseName, Name extends InputName> = (
 const stays = <Phase extends Restart>(_: CurrentStep, phase: Phase): Phase => phase
 /** After a power cut, the other masters answer before they know all that their own clusters have kept. So this one asks again before it votes. */
 const becomesCurrent = ({ state }: CurrentStep, phase: Restart, { token }: { readonly token: Token }): Restart =>
-  (phase.kind === 'executing' && phase.isWitnessed) || token.epoch === 1
+  (phase.kind === 'executing' ? phase.isWitnessed : token.epoch === 1)
     ? { kind: 'current' }
     : { kind: 'current', unwitnessed: { token, tip: state.chain.tip.height } }
 /**
