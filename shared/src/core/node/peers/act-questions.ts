@@ -12,8 +12,8 @@ import { isQuorumWith, otherVotersBut } from '../voters.ts'
 import { clusterLedBy } from './masters.ts'
 import type { ActAnswers, ActQuestions } from './types.ts'
 
-/** A master that has not answered after this long is asked again. */
-const ASK_AGAIN_MS = 500
+/** A master is asked again after as long as the wait has lasted, within these bounds. After a power cut, the others are sure of their answers very soon. */
+const ASK_AGAIN_MS = { least: 50, most: 500 }
 
 /** Asks the masters of all clusters but `done`. */
 export function askForActs(step: CurrentStep, known: ActAnswers, done = known.answered): ActAnswers {
@@ -21,9 +21,11 @@ export function askForActs(step: CurrentStep, known: ActAnswers, done = known.an
   const { masterships, links } = step.state.peers
   const { now } = step.context
   const asked = new Map(known.asked)
+  const pauseAfter = (at: Instant) => Math.min(ASK_AGAIN_MS.most, Math.max(ASK_AGAIN_MS.least, at - known.since))
   for (const [cluster, { node }] of masterships) {
     if (cluster === config.election.cluster || done.has(cluster) || !links.has(node)) continue
-    if (now - (asked.get(node) ?? Number.NEGATIVE_INFINITY) >= ASK_AGAIN_MS) {
+    const at = asked.get(node)
+    if (at === undefined || now - at >= pauseAfter(at)) {
       asked.set(node, now)
       sendTo(step, node, { t: 'wantActs', height: tipHeight(step.state) })
     }
