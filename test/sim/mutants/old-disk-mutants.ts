@@ -243,10 +243,30 @@ const END: readonly Mutant[] = [
       'stale-log-cut-unread',
       'a log that does not count is cut with the last copy of a released vote',
       'node/log/receive-log-transfer.ts',
-      'else salvage(step, from, incoming.contents)',
-      'else releaseSender(step, from)',
+      '  salvage(step, from, incoming.contents)',
+      '  releaseSender(step, from)',
     ),
     restoring: drawRestoringSpec(3986),
+  },
+  {
+    ...mutant(
+      'compacted-log-cut',
+      'a returning master leads although an ordinary node has compacted entries that it lacks',
+      'mastership/guard/returning.ts',
+      'isOvertaken && ',
+      'false && ',
+    ),
+    restoring: drawRestoringSpec(3538),
+  },
+  {
+    ...mutant(
+      'first-epoch-asks-once',
+      'a master that resumes its first epoch believes members that have forgotten too',
+      'node/restart/machine.ts',
+      "(phase.kind === 'executing' ? phase.isWitnessed : token.epoch === 1)",
+      "(phase.kind === 'executing' && phase.isWitnessed) || token.epoch === 1",
+    ),
+    restoring: drawRestoringSpec(9570),
   },
   mutant(
     'crossed-log-counts',
