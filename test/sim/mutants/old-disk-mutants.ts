@@ -1,7 +1,7 @@
 /** Defects of a restarted process, whose disk may be an older copy (RG2), and of the recovery that it asks for (RC3). */
 
 import type { FaultKind } from '../faults/kinds.ts'
-import { drawRestoringSpec } from '../restoring/spec.ts'
+import { sceneSpec } from '../restoring/spec.ts'
 import { LENGTH_UNKNOWN, type Mutant, mutant, type Wanted } from './mutant.ts'
 
 /** In a network of one cluster, no other cluster can tell a master what it has signed. */
@@ -246,7 +246,7 @@ const END: readonly Mutant[] = [
       '  salvage(step, from, incoming.contents)',
       '  releaseSender(step, from)',
     ),
-    restoring: drawRestoringSpec(3986),
+    restoring: sceneSpec('lastCopyOfVote'),
   },
   {
     ...mutant(
@@ -256,7 +256,7 @@ const END: readonly Mutant[] = [
       'isOvertaken && ',
       'false && ',
     ),
-    restoring: drawRestoringSpec(3538),
+    restoring: sceneSpec('compactedLongerLog'),
   },
   {
     ...mutant(
@@ -266,7 +266,7 @@ const END: readonly Mutant[] = [
       "(phase.kind === 'executing' ? phase.isWitnessed : token.epoch === 1)",
       "(phase.kind === 'executing' && phase.isWitnessed) || token.epoch === 1",
     ),
-    restoring: drawRestoringSpec(9570),
+    restoring: sceneSpec('resumedFirstEpoch'),
   },
   mutant(
     'crossed-log-counts',

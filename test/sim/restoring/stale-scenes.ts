@@ -1,5 +1,6 @@
 /** RG2, RG13: fixed scripts in which the registry and the whole sync set have forgotten something, and one other party has not. */
 import type { Host } from '../../support/world/host.ts'
+import { actsIn } from '../../support/world/invariants/recovery-ends.ts'
 import { playLaterBlocks } from './later-blocks.ts'
 import { followAdvice } from './operator.ts'
 import type { Play } from './play.ts'
@@ -10,8 +11,8 @@ export const STALE_SCENES = {
     title: '[RG2, RG13] a returning master reads the longer log of an ordinary node that links late',
     network: [1, 3],
     play(play) {
-      const { world, master, standby, hosts } = play
-      const ordinary = hosts.find((host) => host !== master && host !== standby)!
+      const { world, master, standby } = play
+      const ordinary = ordinaryNode(play)
       const putBack = snapshot(play, [master, standby])
       // A master that finds its mastership on its disk asks every node.
       play.kill([master, ordinary])
@@ -40,8 +41,8 @@ export const STALE_SCENES = {
     title: '[RG2] a cluster that was founded again, and has changed its master unseen, contradicts no vote',
     network: [2, 2],
     play(play) {
-      const { world, stage, hosts } = play
-      const others = stage.hosts.filter((host) => !hosts.includes(host))
+      const { world, hosts } = play
+      const others = otherHosts(play)
       const links = hosts.flatMap((one) => others.map((other) => [one.node, other.node] as const))
       play.demandVote('the chain runs')
       world.submit(play.master.node, 'under way')
@@ -63,6 +64,66 @@ export const STALE_SCENES = {
       for (const link of links) world.mend(...link)
       play.demandVote('the member votes again')
       play.demand('RG2 no vote is contradicted', () => world.watch.consent.forgotten.acts === 0, 0)
+    },
+  },
+  compactedLongerLog: {
+    title: '[RG2, RG13] a returning master gives up its log if an ordinary node has compacted beyond its end',
+    network: [2, 3],
+    spec: { logHeightsKept: 8 },
+    play(play) {
+      const { master, standby } = play
+      const ordinary = ordinaryNode(play)
+      const putBack = snapshot(play, [master, standby])
+      const end = master.state.guard.last.index
+      for (let blocks = 0; blocks < 16; blocks++) play.demandVote('the chain runs')
+      play.demand('the ordinary node has compacted beyond the copies', () => ordinary.state.guard.base.index > end, 0)
+      leaveVoteOpen(play)
+      putBack()
+      loseRegistry(play)
+      // Otherwise the certificates of the other member would show that the log is stale.
+      play.demand('the master has the blocks', () => master.disk.tip >= ordinary.disk.tip)
+      play.start(otherHosts(play))
+      play.demand('RG2 the master gives up its log', () => hasRaised(master, 'log-outdated'), 15_000)
+    },
+  },
+  resumedFirstEpoch: {
+    title: '[RG2] a master that resumes its first epoch does not vote while only unsure masters answer',
+    network: [2, 2],
+    play(play) {
+      const { world, hosts, master } = play
+      const others = otherHosts(play)
+      const unsure = world.masterOf(others[0]!.cluster)!
+      const putBack = snapshot(play, [...hosts, unsure])
+      play.demandVote('a block that only the other standby keeps')
+      play.run(300)
+      play.kill(others)
+      putBack()
+      // Without registries, no epoch changes, and the other master waits for the log of its standby.
+      world.cutEdge()
+      play.start([...hosts, unsure])
+      play.demand('the master leads again', () => master.state.guard.role.kind === 'leading')
+      world.submit(master.node, 'another')
+      play.forbid('RG2 no vote without a sure answer', 10_000, () => hasOpenVote(master))
+      play.start(others)
+      play.demandVote('the member votes again')
+    },
+  },
+  lastCopyOfVote: {
+    title: '[RC3] a recovering master keeps a vote that only a log outside the sync set has',
+    network: [2, 3],
+    play(play) {
+      const { master, standby, cluster } = play
+      const ordinary = ordinaryNode(play)
+      const putBack = snapshot(play, [master, standby])
+      leaveVoteOpen(play)
+      putBack()
+      const actsOf = ({ disk }: Host) => [...actsIn(cluster, disk.entries).keys()]
+      const lost = actsOf(ordinary).filter((act) => !actsOf(standby).includes(act))
+      play.demand('the sync set has lost a vote', () => lost.length > 0, 0)
+      play.start([standby, ordinary])
+      play.demand('the log is handed over', () => hasRaised(ordinary, 'legacy-handed-over'))
+      const isKept = () => lost.every((act) => actsOf(play.master).includes(act))
+      play.demand('RC3 no vote is cut unread', isKept, 0)
     },
   },
 } satisfies Record<string, Scene>
@@ -110,6 +171,30 @@ function snapshot(play: Play, hosts: readonly Host[]): () => void {
     play.world.watch.givesUpBlocks()
     for (const [at, host] of hosts.entries()) host.putBack(copies[at]!)
   }
+}
+
+/** Stops the other member of two, so that the next vote decides nothing. */
+function leaveVoteOpen(play: Play): void {
+  play.kill(otherHosts(play))
+  play.world.submit(play.master.node, 'open')
+  play.demand('the member votes alone', () => play.hosts.every(hasOpenVote))
+  play.run(300)
+}
+
+function hasOpenVote({ state: { log, chain } }: Host): boolean {
+  return log.acts.some(({ content }) => content.kind === 'vote' && content.height > chain.tip.height)
+}
+
+function ordinaryNode({ hosts, master, standby }: Play): Host {
+  return hosts.find((host) => host !== master && host !== standby)!
+}
+
+function otherHosts({ stage, hosts }: Play): readonly Host[] {
+  return stage.hosts.filter((host) => !hosts.includes(host))
+}
+
+function hasRaised({ events }: Host, kind: Host['events'][number]['event']['kind']): boolean {
+  return events.some(({ event }) => event.kind === kind)
 }
 
 function loseRegistry(play: Play): void {
