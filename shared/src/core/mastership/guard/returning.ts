@@ -48,7 +48,8 @@ export function hearLog(state: GuardState, from: NodeId, attach: Attach, context
   const isOlder = end.index < base.index && (span === undefined || compareTokens(span.token, base.token) <= 0)
   if (isOlder) return noteShown(state, role, from, null)
   const isOvertaken = attach.base.index > last.index && span !== undefined && compareTokens(span.token, last.token) >= 0
-  if (isOvertaken && awaited(state).length === 0) return stepOf({ ...state, role: { ...role, overtakenBy: from } })
+  if (isOvertaken && awaited(state).length === 0)
+    return stepOf({ ...state, role: { ...role, overtakenBy: { node: from, base: attach.base.index } } })
   // The follower answers only if its log has this position.
   return end.index > last.index ? ask(state, from, last) : unchanged(state)
 }

@@ -62,8 +62,8 @@ export type GuardRole =
       readonly shown: ReadonlyMap<NodeId, LogPosition | null>
       /** When the wait began, or a part of a log last arrived. */
       readonly since: Instant
-      /** A node that has compacted entries which this log lacks. Only held entries are compacted, so the whole required set is stale. */
-      readonly overtakenBy?: NodeId
+      /** A node that has compacted up to `base`. Only held entries are compacted, so a log that ends earlier is stale. */
+      readonly overtakenBy?: { readonly node: NodeId; readonly base: LogIndex }
     }
   | {
       readonly kind: 'leading'

@@ -102,7 +102,9 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
 
 /** A log that has changed in this recovery no longer counts itself. But it has the acts of each log that an earlier master has marked in it as read. */
 function readMarked(step: CurrentStep, { marks = [], contents }: IncomingTransfer, clean: LastClean): void {
-  for (const { from } of endMarks(marks, clean)) {
+  for (const { from, height } of endMarks(marks, clean)) {
+    // That master has taken only the acts above its own tip.
+    if (height > tipHeight(step.state)) continue
     const binding = bindingContents(step.state)
     const agrees = covers(step.state, contents, binding) || covers(step.state, binding, contents)
     if (agrees && missingLogs(step.state).includes(from)) readLog(step, from, contents, clean)

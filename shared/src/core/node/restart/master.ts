@@ -87,9 +87,9 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
 }
 
 function whyStale(state: NodeState, logged: number): string | null {
-  const { role } = state.guard
-  if (role.kind === 'returning' && role.overtakenBy !== undefined)
-    return `the log of ${role.overtakenBy} begins after the logs of its sync set end`
+  const { role, last } = state.guard
+  if (role.kind === 'returning' && role.overtakenBy !== undefined && role.overtakenBy.base > last.index)
+    return `the log of ${role.overtakenBy.node} begins after the logs of its sync set end`
   if (!provesStale(state, logged)) return null
   return `the logs of its sync set end at block ${logged}, but a copy has block ${tipHeight(state)}`
 }
