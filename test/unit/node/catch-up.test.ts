@@ -195,6 +195,9 @@ test('[GU5 FL2] after a power cut, a member that is far behind asks for each ran
   for (const node of world.hosts.keys()) world.start(node)
   expect(world.run(10_000, () => behind.some(({ disk }) => disk.tip > LIMITS.blockRange))).toBe(true)
   expect(world.run(500, () => behind.some(({ disk }) => disk.tip >= tip))).toBe(true)
+  // A master drops its mempool with its epoch, and the simulated client does not repeat a transaction.
+  const hasNextEpoch = (cluster: string) => world.masterOf(cluster)?.state.guard.token.epoch === 2
+  expect(world.run(3_000, () => ['c1', 'c2', 'c3', 'c4'].every(hasNextEpoch))).toBe(true)
   const signed = world.submit('c1-n1', 'back')
   expect(world.run(10_000, () => world.acknowledged.has(signed.id))).toBe(true)
   for (const { events } of behind) {

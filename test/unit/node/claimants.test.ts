@@ -34,6 +34,9 @@ function ask(world: World, from: string): void {
 
 test('[GU7] a claimant signs nothing, and votes for the block under way in the step in which it becomes master', () => {
   const world = settledWorld()
+  // RG2: before the first block, a successor first asks the other members.
+  submitsUntilAcknowledged(world, 1)
+  world.run(50)
   // Without c4, no height ends before c1 votes. The next proposer is c2.
   while (world.masterOf('c1')!.state.chain.tip.height % 4 !== 0) {
     submitsUntilAcknowledged(world, 1)
