@@ -24,6 +24,7 @@ import { noteArrival, timeVotes } from '../delivery/arrivals.ts'
 import { type BlockFacts, coversCredentials, NO_FACTS, withKnown } from '../facts.ts'
 import type { NodeInput, SignedAct } from '../io.ts'
 import { keepBody } from '../log/interpret.ts'
+import { servedByStandby } from '../log/pass-on.ts'
 import { isClaiming, listeners } from '../peers/claimants.ts'
 import { withholdsFirstBlock } from '../peers/later-copies.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
@@ -68,7 +69,7 @@ export function startHeight(step: CurrentStep): void {
   const entries = bindingActs(step.state)
     .filter((act) => act.content.height === height)
     .map((act) => act.content)
-  setHeights(step, { heightSince: step.context.now, roundSince: null })
+  setHeights(step, { heightSince: step.context.now, roundSince: null, offered: [] })
   runConsensus(step, {
     kind: 'start',
     height,
@@ -355,7 +356,8 @@ export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
   if (signed.kind === 'vote') {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
-    for (const to of masters) step.stream.push({ kind: 'peer', to, message })
+    const served = servedByStandby(step.state, signed.vote)
+    for (const to of masters) if (!served.includes(to)) step.stream.push({ kind: 'peer', to, message })
     timeVotes(step, signed.vote)
     if (placeOf(step, signed.vote.height) === 'current') runConsensus(step, { kind: 'vote', vote: signed.vote })
     return
