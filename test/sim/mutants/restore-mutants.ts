@@ -369,12 +369,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('stale-log-counts', 'a recovery counts a log that an archive has overtaken', sceneSpec('archiveInRecovery'), [
     'node/log/receive-log-transfer.ts',
-    'isBehind || ',
+    '(isBehind && clean.syncSet.includes(from)) || ',
     '',
   ]),
   defect('stale-logs-end-recovery', 'logs that have proven stale end a recovery', sceneSpec('archiveAfterLogs'), [
     'node/recovery/ending.ts',
-    ' && !isDoubted',
+    'isOvertaken(state) ? null : ',
     '',
   ]),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [

@@ -65,7 +65,7 @@ describe('the claim of a restarted process', () => {
     cluster.register(A)
     cluster.report(A, SHORT)
     cluster.report(B)
-    expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toMatchObject(WAITS)
+    expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toMatchObject({ ...WAITS, code: 'STALE' })
     expect(cluster.claim(A, OWN, SHORT)).toEqual({ ok: true })
     expect(cluster.registry.recovery?.lastClean).toMatchObject({ short: [A] })
   })

@@ -1,5 +1,5 @@
 /**
- * Converts bytes to text and back. Browsers that the web client supports lack both `Buffer` and `Uint8Array.prototype.toHex`,
+ * Converts bytes to text and back. Some browsers that the web client supports lack both `Buffer` and `Uint8Array.prototype.toHex`,
  * so there is also an implementation in plain JavaScript. Decoders accept only what the encoders produce, so each value
  * has one text.
  */

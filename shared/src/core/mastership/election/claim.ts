@@ -120,7 +120,10 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
   if (!isOpen || outcome.ok) return
   step.events.push({ kind: 'claimRefused', request, code: outcome.code, why: outcome.why })
   // A master repeats its claim by itself (`renewal.ts`).
-  if (role.kind !== 'claiming') return
+  if (role.kind !== 'claiming') {
+    setState(step, { renewal: { ...renewal!, refused: outcome.code } })
+    return
+  }
 
   const asked = outcome.retryAfterMs ?? config.heartbeatMs
   switch (outcome.code) {

@@ -42,7 +42,9 @@ export function logFetched(step: CurrentStep): void {
 
 /** The highest executed height whose decision is in the log; null if a log that begins at a later base does not show it. */
 export function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null {
-  return executedAt.at(-1)?.height ?? (guard.base.index === 0 ? 0 : null)
+  if (executedAt.length === 0) return guard.base.index === 0 ? 0 : null
+  // Fetched blocks are logged late, so the last decision need not be the highest.
+  return executedAt.reduce((most, { height }) => Math.max(most, height), 0)
 }
 
 /** HI3: a damaged block ends the node. In the log it would reach the standbys, and keep this node from starting again. */

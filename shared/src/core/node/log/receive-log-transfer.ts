@@ -88,15 +88,15 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   // Compaction may now remove the drafts of other senders.
   if (adoptCopy(step, incoming.records)) restartTransfers(step)
   const counts = marked(clean).includes(from) && isWhole(message, clean)
-  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.decided ?? Infinity)
-  const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
+  const isBehind = provesStale(step.state, incoming.decided ?? Infinity)
+  const isShort = counts && ((isBehind && clean.syncSet.includes(from)) || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort && clean.syncSet.includes(from)) noteCurrentLog(step)
   if (counts && !isShort) {
-    readLog(step, from, incoming.contents, clean)
+    if (!readLog(step, from, incoming.contents, clean)) releaseSender(step, from)
     return
   }
-  if (!isShort && !isBehind) readMarked(step, incoming, clean)
+  if (!isBehind) readMarked(step, incoming, clean)
   salvage(step, from, incoming.contents)
 }
 
@@ -156,15 +156,16 @@ function isOfUse(step: CurrentStep, content: EntryContent): boolean {
 
 /**
  * A log has arrived whole. Of it and the logs that are read, the one that has the acts of the other binds. If each has an act that the other
- * lacks, nothing tells which was released, and the new log counts as missing.
+ * lacks, nothing tells which was released. Then the new log counts as missing, and the result is false.
  */
-function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): void {
+function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): boolean {
   const binding = bindingContents(step.state)
   const isFirst = logsRead(step.state, clean).length === 0
   const isAhead = covers(step.state, binding, offered) && !covers(step.state, offered, binding)
   if (isAhead && contradiction(step, binding) === null) takeOver(step, from, [...withoutActs(offered), ...binding])
   else if (isFirst || covers(step.state, offered, binding)) takeOver(step, from, offered)
-  else releaseSender(step, from)
+  else return false
+  return true
 }
 
 /**

@@ -14,7 +14,7 @@ import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { isQuorumWith, membersNow, otherVotersBut } from '../voters.ts'
-import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
+import { bindingActs, isLogged, logsRead, provesStale } from './binding-acts.ts'
 import { neverSignsAlone } from './fence.ts'
 import type { Recovery } from './types.ts'
 
@@ -22,11 +22,9 @@ import type { Recovery } from './types.ts'
 export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null {
   const { recovery, election, config } = state
   if (recovery === null) return null
-  const log = witnessedLog(state, now)
+  const log = isOvertaken(state) ? null : witnessedLog(state, now)
   const missing = missingLogs(state)
-  // A copy may have overtaken all logs since they were read. Only other members could then tell how far the chain had come.
-  const isDoubted = recovery.isOvertaken === true && config.signs !== true && !hasWitnesses(state)
-  if (log !== null && missing.length === 0 && !isDoubted) return { kind: 'log', from: log.from }
+  if (log !== null && missing.length === 0) return { kind: 'log', from: log.from }
   // WL4: no block of Baton's own chain outdates the records of an engine.
   if (config.keepsRecords === true) return null
   const tip = tipHeight(state)
@@ -36,6 +34,18 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
   // Up to the last tick only: after a stall of this process, other inputs may come before the election has noticed it.
   const isDue = election.lastTickAt - Math.max(stillSince, election.awakeSince) >= config.election.recoverAfterMs
   return log !== null && isDue && awaitsFallback(state, now) ? { kind: 'log', from: log.from, missing } : null
+}
+
+/**
+ * Whether an archive or a peer has supplied blocks that all logs which were read should have had. Only other members could then tell how far the chain had come.
+ * The end marks show it also to a master that has restarted since, and to a successor.
+ */
+function isOvertaken(state: NodeState): boolean {
+  const { recovery, config, log } = state
+  const last = heldLog(state)
+  if (last === null || config.signs === true || hasWitnesses(state)) return false
+  const taken = log.executedAt.flatMap(({ height, index }) => (index < last.index ? height : []))
+  return recovery?.lacksPrecommit === true || provesStale(state, Math.max(last.height, ...taken))
 }
 
 /**
@@ -113,7 +123,8 @@ export function lacksEvidence(state: NodeState): boolean {
 
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */
 export function awaitsFallback(state: NodeState, now: Instant): boolean {
-  if (!mayFallBack(state) || !reachesQuorum(state) || decidedElsewhere(state) > tipHeight(state)) return false
+  if (!mayFallBack(state) || isOvertaken(state) || !reachesQuorum(state) || decidedElsewhere(state) > tipHeight(state))
+    return false
   const { sure = new Set<ClusterId>() } = state.recovery?.witnesses ?? {}
   return witnessedLog(state, now) !== null && (!lastClean(state)?.needsWitnesses || isQuorumWith(state, sure))
 }

@@ -224,11 +224,11 @@ export function compareWithLogs(step: CurrentStep, { height, round, block, votes
   if (!clean || own === undefined || !sameToken(own, clean.token) || state.log.decided.has(height)) return
   const isRead = logsRead(state, clean).some(({ from }) => clean.syncSet.includes(from))
   if (isRead && !isLogged(bindingActs(state), { ...own, height, round, block, type: 'precommit' }))
-    setRecovery(step, { ...state.recovery!, hasStaleLog: true, isOvertaken: true })
+    setRecovery(step, { ...state.recovery!, hasStaleLog: true, lacksPrecommit: true })
 }
 
 /** A log of the sync set has arrived that reaches as far as the fetched blocks. */
 export function noteCurrentLog(step: CurrentStep): void {
   const { recovery } = step.state
-  if (recovery !== null) setRecovery(step, { ...recovery, isOvertaken: false })
+  if (recovery !== null) setRecovery(step, { ...recovery, lacksPrecommit: false })
 }

@@ -17,8 +17,8 @@ export interface Recovery {
   readonly origin: LogOrigin & { readonly length: number }
   /** RC3: a log of the mark has proven stale, so a fallback would trust disks that are known to have gone back. */
   readonly hasStaleLog?: true
-  /** RC3: a fetched block has a precommit that no log has which was read so far. */
-  readonly isOvertaken?: boolean
+  /** RC3: a fetched block has a precommit of this cluster, and the logs that were read before it lack that precommit. */
+  readonly lacksPrecommit?: boolean
   readonly incoming: ReadonlyMap<NodeId, IncomingTransfer>
   /** Null until a log is held here: no later act can be held with the help of the node that it came from. */
   readonly witnesses: ActAnswers | null

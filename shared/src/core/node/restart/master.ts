@@ -12,6 +12,7 @@ import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-ques
 import { awaitsCopy, unheardPromises } from '../peers/later-copies.ts'
 import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLogged, mustRecover, provesStale } from '../recovery/binding-acts.ts'
+import { hasWitnesses } from '../recovery/ending.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { hasLeft, isQuorumWith, otherVotersBut } from '../voters.ts'
@@ -37,10 +38,7 @@ export function lackedLogs({ restart: { phase }, guard }: NodeState): readonly N
 /** No time ends this phase: a log that is not read may have a vote that this disk has lost. A master that lacks one asks for a recovery. */
 export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | Verdict {
   if (awaited(step.state.guard).length > 0 || !isSettled(step.state)) return waits(step, phase)
-  // Fetched blocks are logged late, so the last decision in the log need not be the highest.
-  const { executedAt } = step.state.log
-  const last = loggedHeight(step.state) ?? tipHeight(step.state)
-  const logged = executedAt.reduce((most, { height }) => Math.max(most, height), last)
+  const logged = loggedHeight(step.state) ?? tipHeight(step.state)
   return { kind: 'checking', logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
@@ -55,7 +53,8 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
   const { now } = step.context
   const isAnswered = hasLeft(state) || hasAnswers(state, now, witnesses)
   const isLate = now - witnesses.since >= patienceMs(state.config.election)
-  if (!isSettled(state) || !(isAnswered || isLate)) return waits(step, { ...phase, witnesses })
+  const hasHeardAll = isAnswered && !awaitsArbiter(state, now)
+  if (!isSettled(state) || !(hasHeardAll || isLate)) return waits(step, { ...phase, witnesses })
   const missing = missingAct(state, witnesses.seen)
   if (missing !== undefined) {
     const what = `${'type' in missing ? missing.type : 'proposal'} at height ${missing.height}, round ${missing.round}`
@@ -68,6 +67,26 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
   // MB24: the voters that do not answer may have left. Only the blocks show that.
   startCatchUp(step, highestPeerHeight(state))
   return waits(step, { ...phase, witnesses })
+}
+
+/**
+ * The arbiter knows how long this log has been. So a master that resumes by its disk lets it judge the claim with all logs. If no other member holds
+ * what this log may lack, it also gives the arbiter time to link.
+ */
+function awaitsArbiter(state: NodeState, now: Instant): boolean {
+  const { guard, election, config } = state
+  if (guard.role.kind !== 'returning' || !guard.role.required.everyNode) return false
+  const { authority, view, renewal } = election
+  const isOnlyWitness = config.keepsRecords === true || !hasWitnesses(state)
+  if (!authority.linkUp || view === null) return isOnlyWitness && now - guard.role.since < patienceMs(config.election)
+  return view.frozen === null && (renewal?.refused === undefined || renewal.claim.recover === true)
+}
+
+/** The answer of the arbiter can also come when this master leads already. */
+export function verdictOfArbiter({ guard: { role }, election }: NodeState): Verdict | null {
+  const isResumed = election.role.kind === 'master' && 'required' in role && role.required.everyNode
+  if (!isResumed || election.renewal?.refused !== 'STALE') return null
+  return { kind: 'giveUp', why: 'the logs of its sync set are shorter than the arbiter has known them' }
 }
 
 export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Restart | Verdict {

@@ -33,7 +33,10 @@ export function restartRefusal(
   const heir = heirs(registry, hearing, context).find((node) => {
     return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
   })
-  const waits = (why: string) => refusal('NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
+  // The code tells a master that has read all logs that they are stale. Otherwise it would go on under the epoch on its disk.
+  const isStale = claim.evidence.kind === 'own' && claim.recover !== true && logIsShort(hearing, claim.node)
+  const waits = (why: string) =>
+    refusal(isStale ? 'STALE' : 'NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
   if (isOvertaken(registry, hearing, claim, context)) return waits('its log has grown since this claim')
   // A current master has read the log of each heir, so none has what it lacks.
   if (heir !== undefined && claim.restarted === true) return waits(`${heir} can take over without a recovery`)
