@@ -40,6 +40,7 @@ export interface Plan {
   readonly readers: ReadonlySet<string>
   /** The keys of the first and the last record that is not sealed. */
   readonly plain: readonly string[]
+  readonly writesRecords: boolean
   /** The first line that needs a key. */
   readonly unsigned: InputLine | null
 }
@@ -59,6 +60,7 @@ export async function planOf(
   let unsigned: InputLine | null = null
   const doubted = new Listed<InputLine>(DOUBTS_TOLD)
   let total = 0
+  let writesRecords = false
   let plain: readonly string[] = []
   if (signer !== null) checks.knows(signer)
   for await (const line of input) {
@@ -76,6 +78,7 @@ export async function planOf(
     for (const reader of sealsIn(actions).flatMap((one) => one.readers)) readers.add(reader)
     for (const one of actions.flatMap(proposedIn))
       if (one.kind === 'put' && one.value !== '' && !isToSeal(one)) plain = [plain[0] ?? one.key, one.key]
+    writesRecords ||= actions.some(({ kind }) => kind === 'put')
     if (!actions.some(isPayment)) continue
     const references = plainReferences(actions.flatMap(proposedIn))
     if (references.length === 0) payments.add(digest)
@@ -91,5 +94,18 @@ export async function planOf(
     doubted.add(line)
     onLine?.(line, null)
   }
-  return { total, doubted, plain, lines, payments, referenced, spellings, duplicates, sequences, readers, unsigned }
+  return {
+    total,
+    doubted,
+    plain,
+    lines,
+    payments,
+    referenced,
+    spellings,
+    duplicates,
+    sequences,
+    readers,
+    writesRecords,
+    unsigned,
+  }
 }

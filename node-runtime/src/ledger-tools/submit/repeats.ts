@@ -79,11 +79,11 @@ export async function confirmRestart({ plan, terminal, canExecute }: Checking, p
 export async function confirmChanged(
   { plan, terminal, canExecute }: Checking,
   progress: Progress,
+  gone: number,
   reading: string | null,
 ): Promise<void> {
+  if (progress.paying.length === 0) return
   const sent = progress.taken()
-  const gone = progress.paying.length === 0 ? 0 : sent.missingIn(plan.lines)
-  if (gone === 0) return
   const again = Math.min(gone, plan.lines.missingIn(sent))
   if (reading !== null && (progress.reading ?? reading) !== reading && again > 0 && hasPayments(plan)) {
     return terminal.confirm(

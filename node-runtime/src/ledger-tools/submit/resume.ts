@@ -5,7 +5,7 @@ import type { Receipt } from '@baton/shared/core/chain/types'
 import type { BatonClient } from '../../client/baton-client.ts'
 import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { InputLine } from '../input/input-line.ts'
-import { confirmChangedLines } from './changed-lines.ts'
+import { confirmCorrectedReferences } from './corrected-references.ts'
 import { Counts } from './counts.ts'
 import { convertEarlier } from './earlier-progress.ts'
 import { digestOf, paysWithoutReference } from './line-digest.ts'
@@ -17,6 +17,7 @@ import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-fi
 import { claimPayments, confirmChanged, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
 import { notSealed } from './sealing.ts'
 import { type Archived, confirmPayingAgain, settle } from './settle.ts'
+import { confirmSkippedRecords } from './skipped-records.ts'
 import { formatCount } from './tally.ts'
 import type { Terminal } from './terminal.ts'
 
@@ -112,8 +113,11 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
   keepSealed(progress, resuming)
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
-  await confirmChanged({ plan, terminal, canExecute }, progress, resuming.reading ?? null)
-  await confirmChangedLines({ ...resuming, plan, progress, signer: submitter.signer })
+  const gone = progress.taken().missingIn(plan.lines)
+  if (gone > 0) await confirmChanged({ plan, terminal, canExecute }, progress, gone, resuming.reading ?? null)
+  const changed = { ...resuming, plan, progress, gone, signer: submitter.signer }
+  await confirmCorrectedReferences(changed)
+  await confirmSkippedRecords(changed, client)
   const signers = await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }
   return { progress, paid: await claimPayments({ plan, terminal, canExecute, submission, progress, signers }) }

@@ -18,7 +18,7 @@ test('[CLI21] a new list under an old name asks before it skips a record that an
   const { run, node } = await hired()
   for (const value of ['open', 'blocked']) expect((await run([put('same', '1'), put('k', value)])).status).toBe(0)
   const third = [put('same', '1'), put('k', 'open')]
-  expect(await run(third)).toEqual(refused('the record "k" would end with the value of another line'))
+  expect(await run(third)).toEqual(refused('the record "k" would end with another value'))
   expect((await run(third, { restart: true })).status).toBe(0)
   expect(node.read('record/k')).toMatchObject({ value: 'open' })
 })
@@ -66,10 +66,29 @@ test('[CLI21] a record is not given to a key without a checksum that the ledger 
   expect(await run([put('k', '1'), give(account(9))])).toMatchObject({ status: 0 })
 })
 
-test('[CLI21] a new line above a skipped one of the same record needs a confirmation', async () => {
+test.each([[[]], [[put('x', '1')]]])(
+  '[CLI21] a new line above a skipped one of the same record needs a confirmation: %j is gone',
+  async (gone) => {
+    const { run } = await hired()
+    await run([put('k', 'open'), ...gone])
+    expect(await run([put('k', 'blocked'), put('k', 'open')])).toEqual(refused('line 2 would be skipped'))
+  },
+)
+
+test('[CLI21] a new list asks before it skips a record that another file has overwritten, and a continued one does not', async () => {
+  const { run, write, submit } = await hired()
+  await run([put('k', 'open'), put('day', '1')])
+  write('b', [put('k', 'blocked')])
+  await submit('b')
+  expect((await run([put('k', 'open'), put('day', '1'), put('x', '1')])).status).toBe(0)
+  expect(await run([put('k', 'open'), put('day', '2')])).toEqual(refused('line 1 would be skipped'))
+})
+
+test('[CLI21] skipped lines whose records end with the values of the file need no confirmation', async () => {
   const { run } = await hired()
-  await run([put('k', 'open'), put('x', '1')])
-  expect(await run([put('k', 'blocked'), put('k', 'open')])).toEqual(refused('line 2 would be skipped'))
+  const kept = [put('k', 'open'), put('k', 'blocked')]
+  await run([...kept, put('day', '1')])
+  expect((await run([...kept, put('day', '2')])).status).toBe(0)
 })
 
 test('[CLI21] the rest of a new list with equal payments needs no confirmation', async () => {
