@@ -11,8 +11,8 @@ type Writer<Answer = unknown> = ReturnType<typeof steadyWrites<Answer>>
 
 /** Eight nodes then leave two cores half idle. */
 export const WRITES_PER_SECOND = 4
-/** Longer than the grace time of an arbiter that has just started. */
-export const BEFORE_MS = 5_000
+/** Young processes spend much of their time on compiling, and an arbiter that has just started has a grace time. */
+export const BEFORE_MS = 15_000
 /** A write can be late after the chain has gone on, or after the network is whole. */
 export const AFTER_MS = 4_000
 export const LOSS_MS_MAX = 60_000

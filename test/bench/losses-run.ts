@@ -21,11 +21,10 @@ import {
 import { processorMs } from './processor-time.ts'
 import { median, round } from './statistics.ts'
 
-/** Young processes spend much of their time on compiling. */
-const WITHOUT_LOSS_MS = { warmUp: 10_000, measured: 20_000 }
+const WITHOUT_LOSS_MS = 20_000
 
 const { name, nodes: nodesPerCluster, checkout, turn, offsetMs, withReturn } = JSON.parse(process.argv[2]!) as LossPlan
-const { strike, isFailover, prepare } = LOSSES[name]!
+const { strike, isFailover, lastsMs, prepare } = LOSSES[name]!
 const layout = { preset: 'lan', isIdle: true, nodesPerCluster, checkout, prepare } as const
 const network = await SitesNetwork.start(await openWires(), process.argv[3]!, layout)
 const { nodes } = network.files
@@ -41,6 +40,8 @@ if (network.problems.length > 0) throw new Error(network.problems.join('; '))
 finish(figures)
 
 async function withLoss(lose: NonNullable<typeof strike>): Promise<LossRun> {
+  const epochs = async () => (await network.epochs()).reduce((sum, epoch) => sum + epoch, 0)
+  const before = lastsMs && (await epochs())
   const nextProposer = (height: number) => proposer(MEMBERS as ClusterId[], (height + 1) as Height, 0 as Round)
   await aim(writer, offsetMs, ({ height }) => nextProposer(height) === turn)
   const [lostAt, lostOn] = [performance.now(), Date.now()]
@@ -48,7 +49,9 @@ async function withLoss(lose: NonNullable<typeof strike>): Promise<LossRun> {
   const failover = isFailover && {
     leads: round((await waitFor('the standby to lead', LOSS_MS_MAX, () => promotedAfter(lostOn))) - lostOn, 0),
   }
-  const ofLoss = { ...(await outlast(writer, lostAt)), ...failover }
+  await sleep(lastsMs ?? 0)
+  const waits = await outlast(writer, lostAt)
+  const ofLoss = { ...waits, ...failover, ...(before && { switches: (await epochs()) - before }) }
   if (!withReturn) return ofLoss
 
   const backAt = performance.now()
@@ -68,9 +71,8 @@ async function withoutLoss(): Promise<LossRun> {
     const ms = nodes.reduce((sum, { node }) => sum + processorMs(network.pidOf(node)), 0)
     return { at: performance.now(), height: writer.writes.at(-1)!.answer.height, ms }
   }
-  await sleep(WITHOUT_LOSS_MS.warmUp)
   const before = await read()
-  await sleep(WITHOUT_LOSS_MS.measured)
+  await sleep(WITHOUT_LOSS_MS)
   const after = await read()
   const waits = waitsOf(writer, before.at)
   const perBlock = round((after.ms - before.ms) / (after.height - before.height))

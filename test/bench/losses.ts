@@ -18,6 +18,8 @@ interface Loss extends Pick<Layout, 'prepare'> {
   readonly strike?: (network: SitesNetwork) => Promise<() => unknown>
   /** The standby of c1 takes over. */
   readonly isFailover?: true
+  /** It harms no node, and lasts so long. Each switch in that time is needless. */
+  readonly lastsMs?: number
 }
 
 export interface LossOptions {
@@ -57,6 +59,8 @@ export interface LossRun {
   readonly leads?: number
   /** The processor time of all nodes, divided by the blocks. */
   readonly perBlock?: number
+  /** The number of new epochs. */
+  readonly switches?: number
 }
 
 export interface LossFigures {
@@ -70,12 +74,14 @@ const [MASTER, STANDBY] = ['c1-n1', 'c1-n2'] as const
 const ATTEMPTS_MAX = 3
 /** A pause is shorter than `suspectAfter`, so the master never counts as silent. */
 const STUTTER_MS = { pause: 250, period: 300 }
+const BAD_LINK_MS = 120_000
 const LABELS = {
   usual: 'usual wait',
   leads: 'the standby leads after',
   longest: 'longest wait',
   longestAtReturn: 'at the return',
   perBlock: 'processor time of all nodes for a block',
+  switches: 'switches',
 } satisfies Record<keyof LossRun, string>
 
 export const LOSSES: Readonly<Record<string, Loss>> = {
@@ -129,6 +135,12 @@ export const LOSSES: Readonly<Record<string, Loss>> = {
     isFailover: true,
   },
   member: { what: 'master and standby of another member', strike: (network) => freeze(network, ['c2-n1', 'c2-n2']) },
+  packets: { what: '2 % of the packets', strike: (network) => worsen(network, {}), lastsMs: BAD_LINK_MS },
+  probes: {
+    what: '2 % of the packets, and every probe between the sites',
+    strike: (network) => worsen(network, { closed: true }),
+    lastsMs: BAD_LINK_MS,
+  },
   'control-plane': { what: 'the control plane', strike: (network) => cut(network, ['xz', 'zx', 'yz', 'zy']) },
 }
 
@@ -178,7 +190,8 @@ function summaryOf(runs: readonly (LossRun & { readonly turn?: string })[]): str
   const parts = figures.map((figure) => {
     const worst = runs.toSorted((a, b) => b[figure]! - a[figure]!)[0]!
     const turn = figure === 'longest' && worst.turn ? ` in the turn of ${worst.turn}` : ''
-    return `${LABELS[figure]} ${median(runs.map((run) => run[figure]!))} ms (worst ${worst[figure]} ms${turn})`
+    const unit = figure === 'switches' ? '' : ' ms'
+    return `${LABELS[figure]} ${median(runs.map((run) => run[figure]!))}${unit} (worst ${worst[figure]}${unit}${turn})`
   })
   return parts.join('; ')
 }
@@ -192,6 +205,12 @@ async function freeze(network: SitesNetwork, nodes: readonly string[]) {
   return () => {
     for (const node of nodes) network.signal(node, 'SIGCONT')
   }
+}
+
+/** Lost packets make heartbeats late, and so cause probes. */
+async function worsen({ wires }: SitesNetwork, firewall: { readonly closed?: true }) {
+  await wires.change(BETWEEN_SITES, { lost: 0.02, ...firewall })
+  return () => wires.change(BETWEEN_SITES, { lost: 0, closed: false })
 }
 
 async function cut({ wires }: SitesNetwork, ways: readonly Way[]) {

@@ -12,7 +12,7 @@ const SOCKET_BYTES = 4 * 1024 * 1024
 const [TCP, SYN, ACK] = [6, 0x02, 0x10]
 
 class Wire {
-  state: WireState = { cut: false, closed: false, delayMs: 0, bitsPerSecond: Number.POSITIVE_INFINITY }
+  state: WireState = { cut: false, closed: false, lost: 0, delayMs: 0, bitsPerSecond: Number.POSITIVE_INFINITY }
   bytes = 0
   /** The table of a stateful firewall: the connections whose opening it has seen. */
   readonly connections = new Set<string>()
@@ -26,8 +26,8 @@ class Wire {
 
   take(packet: Buffer): void {
     const now = performance.now()
-    const { cut, delayMs, bitsPerSecond } = this.state
-    if (cut || this.#busyUntil - now > BUFFER_MS) return
+    const { cut, lost, delayMs, bitsPerSecond } = this.state
+    if (cut || Math.random() < lost || this.#busyUntil - now > BUFFER_MS) return
     this.bytes += packet.length
     this.#busyUntil = Math.max(now, this.#busyUntil) + (8_000 * packet.length) / bitsPerSecond
     if (this.#underWay.push({ packet, at: this.#busyUntil + delayMs }) === 1) this.#deliver()

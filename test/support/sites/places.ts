@@ -12,6 +12,8 @@ export interface WireState {
   readonly cut: boolean
   /** A firewall drops the packets that would open a connection in this direction. */
   readonly closed: boolean
+  /** The share of the packets that vanish at random. */
+  readonly lost: number
   readonly delayMs: number
   readonly bitsPerSecond: number
 }
