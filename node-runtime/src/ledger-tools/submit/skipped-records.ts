@@ -32,13 +32,14 @@ interface Write {
  * still have the values of the skipped lines.
  */
 export async function confirmSkippedRecords(changed: Changed, client: Pick<BatonClient, 'query'>): Promise<void> {
-  const { plan, progress, terminal, gone } = changed
+  const { plan, progress, terminal } = changed
   if (!plan.writesRecords || progress.executed.total + progress.open.length === 0) return
-  if (gone === 0 && plan.lines.total === progress.executed.total) return
+  const isContinued = progress.executed.missingIn(plan.lines) === 0
+  if (isContinued && plan.lines.total === progress.executed.total) return
   let executedBy: Counts | undefined
   const isOutdated = async ({ key, value, digest, isSkipped, isOverwritten }: Write) => {
     if (isOverwritten) return true
-    if (!isSkipped || gone === 0 || progress.executed.of(digest) === 0) return false
+    if (!isSkipped || isContinued || progress.executed.of(digest) === 0) return false
     const record = (await client.query(`record/${key}`).catch(nullFor('BAD_REQUEST')))?.value as
       | RecordEntry
       | null
