@@ -369,7 +369,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('stale-log-counts', 'a recovery counts a log that an archive has overtaken', sceneSpec('archiveInRecovery'), [
     'node/log/receive-log-transfer.ts',
-    '(isBehind && clean.syncSet.includes(from)) || ',
+    'isBehind || ',
     '',
   ]),
   defect('stale-logs-end-recovery', 'logs that have proven stale end a recovery', sceneSpec('archiveAfterLogs'), [

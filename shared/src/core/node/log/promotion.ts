@@ -12,9 +12,8 @@ import { writeEntry } from './run-guard.ts'
 
 /** Decided heights in the log are held once the barrier after them is. Then clients that ask again may be answered (GU2). */
 export function releaseDecided(step: CurrentStep): void {
-  const { guard, log } = step.state
-  const index = (guard.last.index + 1) as LogIndex
-  const logged = [...log.decided].filter(([, entry]) => entry.index !== null).map(([height]) => height)
+  const index = (step.state.guard.last.index + 1) as LogIndex
+  const logged = loggedDecisions(step.state)
   const executed = loggedHeight(step.state)
   const heights = [...(executed ? [executed] : []), ...logged.sort((a, b) => a - b)] as Height[]
   setLog(step, { releases: heights.map((height) => ({ index, what: { kind: 'height', height } })) })
@@ -38,6 +37,11 @@ export function logFetched(step: CurrentStep): void {
   for (const { certificate, certified } of fetched.sort((a, b) => a.certificate.height - b.certificate.height)) {
     logDecided(step, certificate, certified)
   }
+}
+
+/** The heights whose decisions are in the log, and not executed yet. */
+export function loggedDecisions({ log }: NodeState): number[] {
+  return [...log.decided].filter(([, entry]) => entry.index !== null).map(([height]) => height)
 }
 
 /** The highest executed height whose decision is in the log; null if a log that begins at a later base does not show it. */

@@ -58,8 +58,9 @@ export function readOwnLog(step: CurrentStep): void {
   if (clean === null || logsRead(step.state, clean).length > 0) return
   const { node } = config.election
   const { origin } = recovery
-  if (marked(clean).includes(node) && isWhole(origin, clean) && !isStale(clean, node, origin.length))
-    takeOver(step, node, bindingContents(step.state))
+  if (!marked(clean).includes(node) || !isWhole(origin, clean) || isStale(clean, node, origin.length)) return
+  if (clean.syncSet.includes(node) && provesStale(step.state, origin.logged)) noteStaleLog(step)
+  else takeOver(step, node, bindingContents(step.state))
 }
 
 /** The arbiter has not found this log short, because its node had not reported yet, or has lost entries since. So it must not count as read. */
@@ -88,23 +89,24 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   // Compaction may now remove the drafts of other senders.
   if (adoptCopy(step, incoming.records)) restartTransfers(step)
   const counts = marked(clean).includes(from) && isWhole(message, clean)
-  const isBehind = provesStale(step.state, incoming.decided ?? Infinity)
-  const isShort = counts && ((isBehind && clean.syncSet.includes(from)) || isStale(clean, from, incoming.end.index))
+  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.decided ?? Infinity)
+  const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort && clean.syncSet.includes(from)) noteCurrentLog(step)
   if (counts && !isShort) {
     if (!readLog(step, from, incoming.contents, clean)) releaseSender(step, from)
     return
   }
-  if (!isBehind) readMarked(step, incoming, clean)
+  readMarked(step, incoming, clean)
   salvage(step, from, incoming.contents)
 }
 
 /** A log that has changed in this recovery no longer counts itself. But it has the acts of each log that an earlier master has marked in it as read. */
 function readMarked(step: CurrentStep, { marks = [], contents }: IncomingTransfer, clean: LastClean): void {
-  for (const { from, height } of endMarks(marks, clean)) {
+  for (const { from, height, decided = 0 } of endMarks(marks, clean)) {
     // That master has taken only the acts above its own tip.
     if (height > tipHeight(step.state)) continue
+    if (clean.syncSet.includes(from) && provesStale(step.state, Math.max(height, decided))) continue
     const binding = bindingContents(step.state)
     const agrees = covers(step.state, contents, binding) || covers(step.state, binding, contents)
     if (agrees && missingLogs(step.state).includes(from)) readLog(step, from, contents, clean)
@@ -123,7 +125,8 @@ function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogT
     if (!content.ok) return null
     // The sender took over a log in an earlier recovery, which replaced its acts.
     if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
-    if (content.value.kind === 'legacy') marks.push({ ...content.value, index: entry.index, token: entry.token })
+    if (content.value.kind === 'legacy')
+      marks.push({ ...content.value, index: entry.index, token: entry.token, decided })
     const certificate = content.value.kind === 'decided' ? decodeCertificate(content.value.certificate) : null
     if (certificate?.ok) decided = Math.max(decided ?? 0, certificate.value.height)
     if (isOfUse(step, content.value)) contents.push(content.value)

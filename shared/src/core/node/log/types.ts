@@ -14,6 +14,8 @@ import type { CopiedRecords, RecordsState } from './records/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
 export interface TransferMark {
+  /** In a log that is arriving: the highest decided height before this mark. */
+  readonly decided?: number | undefined
   readonly part: 'begin' | 'end'
   readonly from: NodeId
   readonly height: Height

@@ -18,6 +18,7 @@ import type { CommitCertificate } from '../../chain/types.ts'
 import { NO_TOKEN } from '../../mastership/election/known.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
+import { loggedDecisions, loggedHeight } from '../log/promotion.ts'
 import type { IncomingTransfer } from '../log/types.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { clusterLedBy, foreignMasters } from '../peers/masters.ts'
@@ -37,7 +38,8 @@ export function beginRecovery(step: CurrentStep, token: Token): void {
   const { now } = step.context
   // EL6: the rest of a damaged log proves as little as an empty one.
   const lastToken = state.log.resync === null ? state.guard.last.token : NO_TOKEN
-  const origin = { crossed: state.log.crossed, lastToken, length: state.guard.last.index }
+  const logged = Math.max(loggedHeight(state) ?? tipHeight(state), ...loggedDecisions(state))
+  const origin = { crossed: state.log.crossed, lastToken, length: state.guard.last.index, logged }
   setRecovery(step, {
     acks: new Map(),
     horizon: null,
@@ -213,7 +215,7 @@ export function restartTransfers(step: CurrentStep): void {
 
 export function noteStaleLog(step: CurrentStep): void {
   const { recovery } = step.state
-  if (recovery !== null) setRecovery(step, { ...recovery, hasStaleLog: true })
+  if (recovery !== null && !recovery.hasStaleLog) setRecovery(step, { ...recovery, hasStaleLog: true })
 }
 
 /** GU2: every log of the sync set had the precommit that this cluster has given to a fetched block, unless that log is stale. */

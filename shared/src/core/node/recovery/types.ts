@@ -14,7 +14,7 @@ export interface Recovery {
   /** The highest height whose decision the required set holds. */
   readonly heldHeight: number
   /** What this node's own log was before the grant. It may be the log of a node of the last clean sync set (RC3). */
-  readonly origin: LogOrigin & { readonly length: number }
+  readonly origin: LogOrigin & { readonly length: number; readonly logged: number }
   /** RC3: a log of the mark has proven stale, so a fallback would trust disks that are known to have gone back. */
   readonly hasStaleLog?: true
   /** RC3: a fetched block has a precommit of this cluster, and the logs that were read before it lack that precommit. */

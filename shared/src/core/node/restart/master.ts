@@ -1,5 +1,6 @@
 /** RG2: the phases of a returning master. While it lacks a log, the election asks for a recovery (`election/renewal.ts`). */
 
+import type { ErrorCode } from '../../../base/errors.ts'
 import { type ClusterId, compareTokens, type Instant, type NodeId, type Token } from '../../../base/ids.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
@@ -76,17 +77,24 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
 function awaitsArbiter(state: NodeState, now: Instant): boolean {
   const { guard, election, config } = state
   if (guard.role.kind !== 'returning' || !guard.role.required.everyNode) return false
-  const { authority, view, renewal } = election
+  const { authority, view } = election
   const isOnlyWitness = config.keepsRecords === true || !hasWitnesses(state)
   if (!authority.linkUp || view === null) return isOnlyWitness && now - guard.role.since < patienceMs(config.election)
-  return view.frozen === null && (renewal?.refused === undefined || renewal.claim.recover === true)
+  return view.frozen === null && refusalOfWholeLog(state) === undefined
 }
 
 /** The answer of the arbiter can also come when this master leads already. */
-export function verdictOfArbiter({ guard: { role }, election }: NodeState): Verdict | null {
-  const isResumed = election.role.kind === 'master' && 'required' in role && role.required.everyNode
-  if (!isResumed || election.renewal?.refused !== 'STALE') return null
-  return { kind: 'giveUp', why: 'the logs of its sync set are shorter than the arbiter has known them' }
+export function verdictOfArbiter(state: NodeState): Verdict | null {
+  const { role } = state.guard
+  const isResumed = state.election.role.kind === 'master' && 'required' in role && role.required.everyNode
+  if (!isResumed || refusalOfWholeLog(state) !== 'STALE') return null
+  return { kind: 'giveUp', why: 'the logs of its cluster are shorter than the arbiter has known them' }
+}
+
+/** A refusal counts only for a claim with all that this master has to read. A node outside the sync set may have what is missing. */
+function refusalOfWholeLog({ guard, election: { renewal } }: NodeState): ErrorCode | undefined {
+  if (renewal === null || renewal.claim.recover === true || awaited(guard).length > 0) return undefined
+  return guard.role.kind === 'returning' && renewal.claim.durableIndex < guard.last.index ? undefined : renewal.refused
 }
 
 export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Restart | Verdict {
