@@ -119,11 +119,9 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
   const isOpen = role.kind === 'claiming' ? role.request === request : renewal?.request === request
   if (!isOpen || outcome.ok) return
   step.events.push({ kind: 'claimRefused', request, code: outcome.code, why: outcome.why })
+  if (role.kind === 'master' && outcome.code === 'STALE') setState(step, { hasStaleDisk: true })
   // A master repeats its claim by itself (`renewal.ts`).
-  if (role.kind !== 'claiming') {
-    setState(step, { renewal: { ...renewal!, refused: outcome.code } })
-    return
-  }
+  if (role.kind !== 'claiming') return
 
   const asked = outcome.retryAfterMs ?? config.heartbeatMs
   switch (outcome.code) {

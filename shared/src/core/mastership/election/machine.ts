@@ -69,6 +69,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
     tickLateMs: 0,
     unsureSince: null,
     renewal: null,
+    hasStaleDisk: false,
     counters: { report: 1, request: 1, attempt: 1 },
   }
 }

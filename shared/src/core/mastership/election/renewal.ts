@@ -25,9 +25,7 @@ export function renewToken(step: CurrentStep): void {
   const claim = makeClaim(state, known, { kind: 'own' }, now, lacksLog)
   const last = renewal?.claim
   const isRepeat = last?.nonce === claim.nonce && last.version === claim.version && last.recover === claim.recover
-  // The arbiter has judged less than this master has read by now.
-  const hasGrown = log.restarted !== undefined && last?.durableIndex !== claim.durableIndex && log.lacks === undefined
-  if (isRepeat && !hasGrown && now - renewal!.at < config.masterTtlMs) return
+  if (isRepeat && now - renewal!.at < config.masterTtlMs) return
   setState(step, { renewal: { at: now, request: state.counters.request, claim } })
   askFor(step, claim)
 }

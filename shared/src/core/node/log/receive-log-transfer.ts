@@ -97,7 +97,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
     if (!readLog(step, from, incoming.contents, clean)) releaseSender(step, from)
     return
   }
-  readMarked(step, incoming, clean)
+  if (message.lastToken.epoch > 0) readMarked(step, incoming, clean)
   salvage(step, from, incoming.contents)
 }
 

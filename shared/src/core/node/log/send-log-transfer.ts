@@ -8,6 +8,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { reject, setTimer } from '../../../base/step.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { LogTransferAck } from '../../../formats/peer-messages.ts'
+import { NO_TOKEN } from '../../mastership/election/known.ts'
 import { positionAt } from '../../mastership/guard/log.ts'
 import type { OwnToken } from '../../mastership/store.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
@@ -55,10 +56,15 @@ function isRecovering({ peers: { masterships }, config }: NodeState, token: Toke
   return mastership !== undefined && sameToken(mastership, token) && mastership.recovering
 }
 
-/** An incomplete log proves nothing (EL6), and a log that has crossed was transferred before. */
+/**
+ * A log that has crossed was transferred before. An incomplete log proves nothing (EL6), but may have the last copy of a vote. A node with a wrong chain
+ * does not send its log, because the master would first have to reach its height.
+ */
 function mustTransfer(state: NodeState, { token, node }: OwnToken): boolean {
-  if (state.log.resync !== null || node === state.config.election.node || !isRecovering(state, token)) return false
-  return state.log.crossed === null || !sameToken(state.log.crossed, token)
+  const { log, guard } = state
+  const isOfNoUse = log.resync !== null && (log.isDiskIntact || guard.last.index === guard.base.index)
+  if (isOfNoUse || node === state.config.election.node || !isRecovering(state, token)) return false
+  return log.crossed === null || !sameToken(log.crossed, token)
 }
 
 /** Under a recovering grant, `crossed` is stored with the first change of the log. Until then, the log counts for the next recovering master too. */
@@ -76,7 +82,7 @@ export function offerLog(step: CurrentStep): void {
 
 function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
   const { guard, config } = step.state
-  const { outgoingTransfer, crossed } = step.state.log
+  const { outgoingTransfer, crossed, resync } = step.state.log
   if (outgoingTransfer === null) return
   const { log } = step.context
   const position = positionAt(guard, log, after)
@@ -87,7 +93,7 @@ function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
     t: 'legacy',
     token: outgoingTransfer.token,
     crossed,
-    lastToken: guard.last.token,
+    lastToken: resync === null ? guard.last.token : NO_TOKEN,
     height: tipHeight(step.state),
     first,
     after: { index: position.index, hash: position.hash },

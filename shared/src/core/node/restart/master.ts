@@ -1,6 +1,5 @@
 /** RG2: the phases of a returning master. While it lacks a log, the election asks for a recovery (`election/renewal.ts`). */
 
-import type { ErrorCode } from '../../../base/errors.ts'
 import { type ClusterId, compareTokens, type Instant, type NodeId, type Token } from '../../../base/ids.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
@@ -71,30 +70,22 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
 }
 
 /**
- * The arbiter knows how long this log has been. So a master that resumes by its disk lets it judge the claim with all logs. If no other member holds
+ * The arbiter knows how long this log has been. So a master that resumes by its disk first gives it time to answer the claim. If no other member holds
  * what this log may lack, it also gives the arbiter time to link.
  */
 function awaitsArbiter(state: NodeState, now: Instant): boolean {
   const { guard, election, config } = state
   if (guard.role.kind !== 'returning' || !guard.role.required.everyNode) return false
-  const { authority, view } = election
+  if (election.authority.linkUp && election.view !== null) return election.view.frozen === null
   const isOnlyWitness = config.keepsRecords === true || !hasWitnesses(state)
-  if (!authority.linkUp || view === null) return isOnlyWitness && now - guard.role.since < patienceMs(config.election)
-  return view.frozen === null && refusalOfWholeLog(state) === undefined
+  return isOnlyWitness && now - guard.role.since < patienceMs(config.election)
 }
 
-/** The answer of the arbiter can also come when this master leads already. */
-export function verdictOfArbiter(state: NodeState): Verdict | null {
-  const { role } = state.guard
-  const isResumed = state.election.role.kind === 'master' && 'required' in role && role.required.everyNode
-  if (!isResumed || refusalOfWholeLog(state) !== 'STALE') return null
-  return { kind: 'giveUp', why: 'the logs of its cluster are shorter than the arbiter has known them' }
-}
-
-/** A refusal counts only for a claim with all that this master has to read. A node outside the sync set may have what is missing. */
-function refusalOfWholeLog({ guard, election: { renewal } }: NodeState): ErrorCode | undefined {
-  if (renewal === null || renewal.claim.recover === true || awaited(guard).length > 0) return undefined
-  return guard.role.kind === 'returning' && renewal.claim.durableIndex < guard.last.index ? undefined : renewal.refused
+/** Such a master may lead only by a grant. It keeps its log while it waits for that, and steps down if it leads already. */
+export function resumesFromStaleDisk({ guard: { role }, election }: NodeState): boolean {
+  return (
+    election.hasStaleDisk && election.role.kind === 'master' && 'required' in role && role.required.everyNode === true
+  )
 }
 
 export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Restart | Verdict {
@@ -105,7 +96,7 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   const lacksNone = !awaitsCopy(step.state, step.context.now) && unheardPromises(step.state).length === 0
   const isDone =
     (tip >= phase.height && lacksNone && !awaitsLongerLog(step.state, step.context.now)) || hasLeft(step.state)
-  if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
+  if (!isDone || !isStored || !isSettled(step.state) || resumesFromStaleDisk(step.state)) return waits(step, phase)
   const stale = mustRecover(step.state) ? null : whyStale(step.state, phase.logged)
   if (stale !== null) return { kind: 'giveUp', why: stale }
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }

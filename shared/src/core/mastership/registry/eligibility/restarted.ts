@@ -33,8 +33,8 @@ export function restartRefusal(
   const heir = heirs(registry, hearing, context).find((node) => {
     return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
   })
-  // The code tells a master that has read all logs that they are stale. Otherwise it would go on under the epoch on its disk.
-  const isStale = claim.evidence.kind === 'own' && claim.recover !== true && logIsShort(hearing, claim.node)
+  // Without this code, the master would go on under the epoch on its disk.
+  const isStale = claim.evidence.kind === 'own' && logIsShort(hearing, claim.node)
   const waits = (why: string) =>
     refusal(isStale ? 'STALE' : 'NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
   if (isOvertaken(registry, hearing, claim, context)) return waits('its log has grown since this claim')
