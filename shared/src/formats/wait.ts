@@ -38,6 +38,8 @@ export interface Wait {
   readonly fallbackMs?: number | undefined
   /** No height ends its recovery: the chain cannot advance without this cluster, or its log has the records of an engine. */
   readonly isNeeded?: boolean | undefined
+  /** It needs a grant because the arbiter has known a longer log on its disk. */
+  readonly isStale?: boolean | undefined
   /** Every log of the last sync set is incomplete, so none ends the recovery. */
   readonly hasNoLog?: boolean | undefined
 }

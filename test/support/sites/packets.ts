@@ -4,12 +4,14 @@
  */
 import { createSocket } from 'node:dgram'
 import { parentPort } from 'node:worker_threads'
+import { Random } from '../world/random.ts'
 import { placeOf, portOf, SWITCH_PORT, type Way, type WireCommand, type WireState } from './places.ts'
 
 /** A narrow wire drops a packet that would wait for longer than this, as the buffer of a router does. */
 const BUFFER_MS = 200
 const SOCKET_BYTES = 4 * 1024 * 1024
 const [TCP, SYN, ACK] = [6, 0x02, 0x10]
+const random = new Random(1)
 
 class Wire {
   state: WireState = { cut: false, closed: false, lost: 0, delayMs: 0, bitsPerSecond: Number.POSITIVE_INFINITY }
@@ -27,7 +29,7 @@ class Wire {
   take(packet: Buffer): void {
     const now = performance.now()
     const { cut, lost, delayMs, bitsPerSecond } = this.state
-    if (cut || Math.random() < lost || this.#busyUntil - now > BUFFER_MS) return
+    if (cut || random.chance(lost) || this.#busyUntil - now > BUFFER_MS) return
     this.bytes += packet.length
     this.#busyUntil = Math.max(now, this.#busyUntil) + (8_000 * packet.length) / bitsPerSecond
     if (this.#underWay.push({ packet, at: this.#busyUntil + delayMs }) === 1) this.#deliver()

@@ -15,7 +15,7 @@ import {
 } from '@baton/shared/core/node/recovery/ending'
 import { couldFence } from '@baton/shared/core/node/recovery/fence'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
-import { silentClusters } from '@baton/shared/core/node/restart/master'
+import { resumesFromStaleDisk, silentClusters } from '@baton/shared/core/node/restart/master'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { isVoter, otherVotersBut, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/formats/genesis/waits'
@@ -66,6 +66,7 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'checking':
       return { kind: 'answers', on: [], away: [], clusters: silentClusters(state, phase) }
     case 'executing':
+      if (resumesFromStaleDisk(state)) return { kind: 'grant', on: [], away: [], isStale: true }
       if (unheardPromises(state).length > 0) return forNodes('copies', state, unheardPromises(state))
       return { kind: 'blocks', on: [], away: [], height: phase.height }
     case 'current':

@@ -90,3 +90,15 @@ export function lacksBlocks(state: NodeState): boolean {
   const said = election.own === null ? undefined : election.peers.get(election.own.node)?.heartbeat
   return log.catchUp.base !== null || tipHeight(state) < (said?.height ?? Infinity)
 }
+
+/** The heights whose decisions are in the log, and not executed yet. */
+export function loggedDecisions({ log }: NodeState): number[] {
+  return [...log.decided].filter(([, entry]) => entry.index !== null).map(([height]) => height)
+}
+
+/** The highest executed height whose decision is in the log; null if a log that begins at a later base does not show it. */
+export function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null {
+  if (executedAt.length === 0) return guard.base.index === 0 ? 0 : null
+  // Fetched blocks are logged late, so the last decision need not be the highest.
+  return executedAt.reduce((most, { height }) => Math.max(most, height), 0)
+}

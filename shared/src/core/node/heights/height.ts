@@ -69,7 +69,7 @@ export function startHeight(step: CurrentStep): void {
   const entries = bindingActs(step.state)
     .filter((act) => act.content.height === height)
     .map((act) => act.content)
-  setHeights(step, { heightSince: step.context.now, roundSince: null, offered: [] })
+  setHeights(step, { heightSince: step.context.now, roundSince: null })
   runConsensus(step, {
     kind: 'start',
     height,

@@ -5,7 +5,7 @@ import { LIMITS } from '../../../base/limits.ts'
 import { firstBlock } from '../../chain/state/first-block.ts'
 import { checkStoredBody } from '../../chain/state/stored-block.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
-import { type NodeState, tipHeight } from '../state.ts'
+import { loggedDecisions, loggedHeight, tipHeight } from '../state.ts'
 import { logDecided } from './log-entries.ts'
 import { changeRecords } from './records/series.ts'
 import { writeEntry } from './run-guard.ts'
@@ -37,18 +37,6 @@ export function logFetched(step: CurrentStep): void {
   for (const { certificate, certified } of fetched.sort((a, b) => a.certificate.height - b.certificate.height)) {
     logDecided(step, certificate, certified)
   }
-}
-
-/** The heights whose decisions are in the log, and not executed yet. */
-export function loggedDecisions({ log }: NodeState): number[] {
-  return [...log.decided].filter(([, entry]) => entry.index !== null).map(([height]) => height)
-}
-
-/** The highest executed height whose decision is in the log; null if a log that begins at a later base does not show it. */
-export function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null {
-  if (executedAt.length === 0) return guard.base.index === 0 ? 0 : null
-  // Fetched blocks are logged late, so the last decision need not be the highest.
-  return executedAt.reduce((most, { height }) => Math.max(most, height), 0)
 }
 
 /** HI3: a damaged block ends the node. In the log it would reach the standbys, and keep this node from starting again. */

@@ -164,6 +164,10 @@ export interface LogState {
   readonly registryHeard: boolean
   /** SP1: set while this master keeps a silent standby. */
   readonly keeping: Keeping | null
+  /** GU2: the votes of the newest height that a standby was asked to pass on. */
+  readonly offered: { readonly height: number; readonly votes: readonly string[] }
+  /** GU2: until when this master sends those votes itself too, and for how long that was decided. */
+  readonly ownCopies: { readonly until: number; readonly ms: number }
   /** EL8: nodes that left the sync set, and how long they wait before they are offered again. */
   readonly backOffs: ReadonlyMap<NodeId, BackOff>
   /** EL6: why this node must re-sync before it may be elected; null when it need not. */
@@ -194,6 +198,8 @@ export const BLANK_LOG = {
   syncSetWord: null,
   registryHeard: false,
   keeping: null,
+  offered: { height: 0, votes: [] },
+  ownCopies: { until: Number.NEGATIVE_INFINITY, ms: 0 },
   backOffs: new Map(),
   catchUp: null,
   fetchedUpTo: 0,

@@ -35,6 +35,7 @@ export function explainWait(wait: Wait, who: string, cluster: string): WaitWords
       }
     }
     case 'grant': {
+      if (wait.isStale) return { what: `${silent}: its disk is stale.`, ends: [afterStaleDisk(wait, who, cluster)] }
       const ends = wait.arbiter ? 'If this lasts, its log shows why its claim is refused.' : null
       return { what: `${silent}: it needs a new epoch.`, ends: [ends ?? startOr(wait, ARBITER)] }
     }
@@ -97,6 +98,16 @@ function without(wait: Wait, who: string, cluster: string): readonly string[] {
       : `run: baton fence ${wait.on.join(' ')}; then, if a recovery does not end, baton recovery continue ${cluster}`
   const off = `To go on without ${wait.on.join(', ')}, make sure that no process runs there any more`
   return [...linked(wait), ...start, `${off}, and ${commands}`]
+}
+
+function afterStaleDisk(wait: Wait, who: string, cluster: string): string {
+  if (!wait.arbiter) return startOr(wait, ARBITER)
+  if (wait.recovery === 'automatic') return 'The cluster goes on by itself, if need be by a recovery.'
+  const command =
+    wait.recovery === 'signer'
+      ? ` this on the host of ${who}: ${CONFIRM_SIGNER}`
+      : `: baton recovery continue ${cluster}`
+  return `Unless a standby takes over, switch off every old host and disk of ${cluster} that could still vote, and run${command}`
 }
 
 function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
