@@ -12,6 +12,7 @@ const ADOPT = 'mastership/registry/operators/restore-adopt.ts'
 const BEST = 'mastership/registry/eligibility/restore-best.ts'
 const RESTORE = 'mastership/registry/operators/restore.ts'
 const OFFER = 'mastership/registry/operators/self-restore.ts'
+const MASTER = 'node/restart/master.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
 const FOUNDING = 'mastership/registry/grants/founding.ts'
 const CHECKED = 'chain/state/checked-state.ts'
@@ -377,6 +378,63 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'isOvertaken(state) ? null : ',
     '',
   ]),
+  defect(
+    'restart-ends-doubt',
+    'a recovering master forgets at a restart that its logs are stale',
+    sceneSpec('archiveThenRestart'),
+    ['node/recovery/ending.ts', ' || provesStale(state, Math.max(last.height, ...taken))', ''],
+  ),
+  defect(
+    'marks-not-read',
+    'a successor ignores the logs that an earlier master has read',
+    sceneSpec('marksOfPredecessor'),
+    ['node/log/receive-log-transfer.ts', 'agrees && missingLogs', 'false && missingLogs'],
+  ),
+  defect('stale-log-not-named', 'the arbiter does not tell a master that its log is stale', sceneSpec('staleRecords'), [
+    'mastership/registry/eligibility/restarted.ts',
+    "isStale ? 'STALE' : ",
+    '',
+  ]),
+  defect(
+    'late-refusal-ignored',
+    'a master that leads by its disk ignores the refusal of the arbiter',
+    sceneSpec('lateRefusal'),
+    [MASTER, "election.role.kind === 'master' && 'required' in role", "role.kind === 'returning'"],
+  ),
+  defect(
+    'stale-report-decides',
+    'the arbiter judges a master by the log that it had before it read its standby',
+    sceneSpec('lateIntactStandby'),
+    [
+      'mastership/registry/eligibility/restarted.ts',
+      'mayBeOld && logRefusal(registry, hearing, claim) !== null',
+      'logIsShort(hearing, claim.node)',
+    ],
+  ),
+  defect(
+    'sole-member-skips-arbiter',
+    'the only member resumes before its arbiter has linked',
+    sceneSpec('soleLateSession'),
+    [MASTER, ' || !hasWitnesses(state)', ''],
+  ),
+  defect(
+    'records-skip-arbiter',
+    'a cluster with records resumes before its arbiter has linked',
+    sceneSpec('recordsLateSession'),
+    [MASTER, 'config.keepsRecords === true || !hasWitnesses(state)', 'otherVotersBut(state, new Set()).length === 0'],
+  ),
+  defect('resumes-before-answer', 'a master resumes while its claim is on its way', sceneSpec('soleLateAnswer'), [
+    MASTER,
+    'return view.frozen === null &&',
+    'return false &&',
+  ]),
+  defect(
+    'stale-marks-count',
+    'a successor counts a marked log that an archive has overtaken',
+    sceneSpec('archiveThenSuccessor'),
+    off('node/log/receive-log-transfer.ts', 'provesStale(step.state, Math.max(height, decided))'),
+    off('node/log/receive-log-transfer.ts', 'provesStale(step.state, origin.logged)'),
+  ),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [
     'node/restart/machine.ts',
     '?? { tip: 0 }',

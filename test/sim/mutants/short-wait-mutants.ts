@@ -5,6 +5,7 @@ import { type Mutant, mutant } from './mutant.ts'
 const FINAL = 'node/heights/final.ts'
 const PASS_ON = 'node/log/pass-on.ts'
 
+const QUIET = 'node/heights/quiet-proposer.ts'
 const DOUBT = 'node/peers/doubt.ts'
 const DARK_SITE = 'node/peers/dark-site.ts'
 
@@ -73,6 +74,86 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     DOUBT,
     ' || differsFromMasterAt(state) !== null',
     '',
+  ),
+  shownIn(
+    'stutteringMaster',
+    'pass-ends-with-doubt',
+    'a standby stops passing turns as soon as it hears its master',
+    QUIET,
+    'state.peers.detour !== null &&',
+    'state.peers.detour !== null && step.context.now - state.election.peers.get(state.peers.detour.master)!.heardAt! >= 100 &&',
+  ),
+  shownIn(
+    'passBesideBlock',
+    'standby-pass-waits',
+    'the pass of a standby does not count while a block seems to be on its way',
+    QUIET,
+    'clusterLedBy(step.state, from) === null || ',
+    '',
+  ),
+  shownIn(
+    'passBesideBlock',
+    'master-pass-drops-block',
+    'the pass of a master ends the wait for its block',
+    QUIET,
+    '!awaitsBlock(step, cluster)',
+    'true',
+  ),
+  shownIn(
+    'voteSentOnce',
+    'passed-vote-sent-twice',
+    'a master repeats the votes that its standby has passed on',
+    'node/heights/height.ts',
+    'if (!served.includes(to)) ',
+    '',
+  ),
+  shownIn(
+    'voteBesideAbsent',
+    'needed-vote-sent-once',
+    'a master relies on its standby while a member has no link',
+    PASS_ON,
+    ' + voters - 1 - linkedMasters(state).length',
+    '',
+  ),
+  shownIn(
+    'voteBesideSkipped',
+    'skipped-member-counts',
+    'a master relies on its standby while a member is silent',
+    PASS_ON,
+    'state.heights.leaderless.size + ',
+    '',
+  ),
+  shownIn(
+    'voteOfLaterRound',
+    'late-vote-sent-once',
+    'a master relies on its standby in later rounds',
+    PASS_ON,
+    'vote.round > 0 || ',
+    '',
+  ),
+  shownIn(
+    'voteBesideOldStandby',
+    'old-standby-relied-on',
+    'a master relies on a standby of 0.6.0',
+    PASS_ON,
+    'old.has(standby) || ',
+    '',
+  ),
+  shownIn(
+    'passedVotesLost',
+    'lost-copy-not-repaired',
+    'a master does not ask for the votes that it lacks',
+    'node/heights/repair.ts',
+    'now - heights.heightSince >= patience',
+    'false',
+  ),
+  shownIn(
+    'passedVotesLost',
+    'copies-stay-off',
+    'a master relies on its standby although it is asked for its votes',
+    PASS_ON,
+    'context.now < state.heights.ownCopies.until',
+    'false',
   ),
   shownIn(
     'darkSite',

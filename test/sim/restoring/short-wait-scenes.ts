@@ -1,6 +1,8 @@
-/** FL9, EL14, SP2: fixed scripts for four members of two nodes. The masters of c1 and c2 are at site x, the others at y, and each standby at the other site. */
+/** FL9, FL10, GU2, EL14, SP2: fixed scripts for four members of two nodes. The masters of c1 and c2 are at site x, the others at y, and each standby at the other site. */
 import type { Height } from '@baton/shared/base/ids'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import { doubtsMaster } from '@baton/shared/core/node/peers/doubt'
+import type { Vote } from '@baton/shared/formats/votes/messages'
 import { unsettled } from '../../support/world/checks.ts'
 import { certificateIn } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -11,6 +13,9 @@ import type { Scene } from './scenes.ts'
 
 /** The only writes are those of the script. */
 const NO_LOAD = { loadEveryMs: 1e9 }
+
+/** From this distance on, a standby passes on the votes of its master. */
+const DISTANT = { crossingMs: 15 }
 
 function scene(title: string, script: (play: Play) => void, spec?: Scene['spec']): Scene {
   return {
@@ -84,6 +89,98 @@ export const SHORT_WAIT_SCENES = {
       play.demand('FL9 a certified block is executed', isExecuted, 100)
     },
   ),
+  stutteringMaster: scene('[FL10] a standby passes the turns of its cluster until its detour ends', (play) => {
+    const { world, master, standby } = play
+    const other = world.host('c2-n1')
+    keepMaster(play)
+    world.freeze(master.node)
+    play.demand('the standby doubts', () => isSkipped(play, other))
+    world.thaw(master.node)
+    play.demand('the master is heard again', () => !doubtsMaster(standby.state, standby.clock.now()))
+    play.run(100)
+    writeAt(play, other)
+    const hasVoted = world.run(300, () => !isSkipped(play, other))
+    play.demand('a vote of the master ends the skipping', () => hasVoted, 0)
+    play.demand('FL10 the standby passes again', () => isSkipped(play, other), 200)
+    play.demand('the detour ends', () => standby.state.peers.detour === null)
+    play.demandVote('the master votes')
+    play.forbid('FL10 no turn is passed after the detour', 500, () => isSkipped(play, other))
+  }),
+  passBesideBlock: scene('[FL10, FL3] only the pass of a standby ends the wait for a block on its way', (play) => {
+    const { world, master, standby } = play
+    const other = world.host('c2-n1')
+    other.feed({ kind: 'arriving', peer: master.node, lane: 'chain' })
+    passTurn(play, master, other)
+    play.forbid('FL3 the block of a master that passes is awaited', 100, () => isSkipped(play, other))
+    passTurn(play, standby, other)
+    play.demand('FL10 the pass of a standby counts at once', () => isSkipped(play, other), 100)
+  }),
+  voteSentOnce: scene(
+    '[GU2] a master sends no second copy of a vote that its standby has passed on',
+    (play) => {
+      // A precommit can be released after its height has ended, and is then sent to all.
+      const votes = votesOfWrites(play).filter(({ type }) => type === 'prevote')
+      play.demand(
+        'GU2 a passed vote is sent once',
+        () => votes.length > 0 && votes.every(({ to }) => `${to}` === 'c2-n1'),
+        0,
+      )
+    },
+    DISTANT,
+  ),
+  voteBesideAbsent: scene(
+    '[GU2] a master sends its own copies while a member is absent',
+    (play) => {
+      play.kill(play.world.nodesOf('c2'))
+      play.run(100)
+      demandCopies(play, votesOfWrites(play))
+    },
+    DISTANT,
+  ),
+  voteBesideSkipped: scene(
+    '[GU2] a master sends its own copies while it skips a silent member',
+    (play) => {
+      for (const { node } of play.world.nodesOf('c2')) play.world.freeze(node)
+      passTurn(play, play.world.host('c2-n2'), play.master)
+      play.run(50)
+      demandCopies(play, votesOfWrites(play))
+    },
+    DISTANT,
+  ),
+  voteOfLaterRound: scene(
+    '[GU2] a master sends its own copies in later rounds',
+    (play) => {
+      const { world } = play
+      const skipSecond = () => {
+        for (const node of ['c1-n1', 'c3-n1', 'c4-n1']) passTurn(play, world.host('c2-n2'), world.host(node))
+        play.run(50)
+      }
+      const later = votesOfWrites(play, skipSecond).filter(({ round }) => round > 0)
+      demandCopies(play, later)
+    },
+    DISTANT,
+  ),
+  voteBesideOldStandby: scene(
+    '[GU2] a master sends its own copies if its standby runs 0.6.0',
+    (play) => {
+      const { node: peer, cluster, site } = play.standby
+      play.master.feed({ kind: 'link', peer, cluster, site, up: true, isOld: true })
+      play.run(2_000)
+      demandCopies(play, votesOfWrites(play))
+    },
+    DISTANT,
+  ),
+  passedVotesLost: scene(
+    '[GU2] the masters send their own copies again when no standby reaches the masters at its site',
+    (play) => {
+      for (const own of ['c1', 'c2', 'c3', 'c4'])
+        for (const other of ['c1', 'c2', 'c3', 'c4']) if (own !== other) play.world.cut(`${own}-n2`, `${other}-n1`)
+      play.demand('GU2 a lost copy is repaired', writeAt(play, play.master), 2_000)
+      play.run(500)
+      for (const _ of [1, 2, 3, 4]) play.demand('GU2 no further write needs a repair', writeAt(play, play.master), 250)
+    },
+    DISTANT,
+  ),
   darkSite: scene('[EL14] the arbiter replaces a master at a dark site sooner than a silent one', (play) => {
     const { standby } = play
     split(play)
@@ -126,6 +223,41 @@ export const SHORT_WAIT_SCENES = {
     play.demandVote('the other site goes on', 2_000)
   }),
 } satisfies Record<string, Scene>
+
+function isSkipped({ cluster }: Play, by: Host): boolean {
+  return by.state.heights.leaderless.has(cluster)
+}
+
+function passTurn({ world }: Play, from: Host, to: Host): void {
+  world.inject(from, to.node, { t: 'turn', height: (to.state.chain.tip.height + 1) as Height, takes: false })
+}
+
+type SentVote = Vote & { readonly to: readonly string[] }
+
+/** The votes of the first master during one write in each turn, and the nodes to which it sent them when they were released. */
+function votesOfWrites(play: Play, beforeEach = () => {}): readonly SentVote[] {
+  const { master, world } = play
+  play.demand('no question keeps the own copies on', () => master.clock.now() >= master.state.heights.ownCopies.until)
+  const votes: SentVote[] = []
+  const stepped = world.watch.stepped.bind(world.watch)
+  world.watch.stepped = (host, before, input, step) => {
+    stepped(host, before, input, step)
+    if (host !== master || input.kind !== 'signed' || input.signed.kind !== 'vote') return
+    const to = step.stream.flatMap((send) => (send.kind === 'peer' && send.message.t === 'vote' ? send.to : []))
+    votes.push({ ...input.signed.vote, to })
+  }
+  for (const _ of [1, 2, 3, 4]) {
+    beforeEach()
+    play.demand('the chain runs', writeAt(play, master))
+  }
+  play.demand('the master has voted', () => votes.length > 0, 0)
+  return votes
+}
+
+function demandCopies(play: Play, votes: readonly SentVote[]): void {
+  const areSent = votes.length > 0 && votes.every(({ to }) => to.includes('c3-n1') && to.includes('c4-n1'))
+  play.demand('GU2 the master sends its own copies', () => areSent, 0)
+}
 
 function at({ stage }: Play, site: string): readonly Host[] {
   return stage.hosts.filter((host) => host.site === site)

@@ -1,10 +1,13 @@
 /** RG2, RG13: fixed scripts in which the registry and the whole sync set have forgotten something, and one other party has not. */
+import { isLeading } from '@baton/shared/core/node/state'
 import type { Host } from '../../support/world/host.ts'
 import { actsIn } from '../../support/world/invariants/recovery-ends.ts'
 import { playLaterBlocks } from './later-blocks.ts'
-import { followAdvice } from './operator.ts'
+import { followAdvice, operate } from './operator.ts'
 import type { Play } from './play.ts'
 import type { Scene } from './scenes.ts'
+
+const RECORDS = { loadEveryMs: 1e9, records: { everyMs: 100, checkpoints: 0, bytesKept: 16_000_000 } }
 
 export const STALE_SCENES = {
   lateLongerLog: {
@@ -37,6 +40,90 @@ export const STALE_SCENES = {
   archiveAfterReturn: beyondTheLogs('after the nodes have read it', 8_000),
   archiveInRecovery: beyondTheLogs('and its master recovers before the standby links', 8_000, 10_000),
   archiveAfterLogs: beyondTheLogs('and its recovering master has read both logs before the archive', 0, 1_500),
+  archiveThenRestart: beyondTheLogs(
+    'and its recovering master restarts after it has fetched the archive',
+    0,
+    1_500,
+    (play) => {
+      const { master } = play
+      play.demand('the master has the archive', () => master.disk.tip === master.archive!.tip)
+      play.kill([master])
+      // Without an arbiter, the master resumes its recovering epoch.
+      play.world.cutEdge()
+      play.start()
+      play.run(2_000)
+      play.world.mendEdge()
+    },
+  ),
+  archiveThenSuccessor: beyondTheLogs(
+    'and a successor gets the changed log of its recovering master',
+    0,
+    10_000,
+    (play) => {
+      const { master, standby } = play
+      play.kill([master])
+      operate(play, { act: 'fence', nodes: [master.node] })
+      play.demand('the other node recovers', () => isLeading(standby.state))
+      play.start()
+      playLaterBlocks(play.world, master)
+    },
+  ),
+  staleRecords: {
+    title: '[RG2, WL4] a master gives up its records if the arbiter knows a longer log',
+    network: [2, 2],
+    spec: RECORDS,
+    play(play) {
+      const { master } = play
+      loseLaterEntries(play, play.hosts)
+      play.start()
+      play.demand('RG2 the master gives up its log', () => hasRaised(master, 'log-outdated'), 2_000)
+      demandOperator(play)
+    },
+  },
+  lateRefusal: {
+    title: '[RG2, WL4] a master that leads by its disk gives up when the refusal of the arbiter arrives',
+    network: [1, 2],
+    spec: RECORDS,
+    play(play) {
+      const { world, master } = play
+      loseLaterEntries(play, play.hosts)
+      // Until the answer, the cluster is within the limit of stale disks.
+      world.watch.records.mayLose(play.cluster)
+      startBeforeSlowAnswers(play, 150)
+      world.run(2_000, () => isLeading(master.state))
+      play.demand('the master leads before the answer', () => isLeading(master.state), 0)
+      world.setEdgeAdversity({ loss: 0, duplication: 0, slowness: 1 })
+      play.demand('RG2 the master gives up its log', () => hasRaised(master, 'log-outdated'), 2_000)
+      demandOperator(play)
+    },
+  },
+  lateIntactStandby: lateIntactLog('its standby', 2, ({ standby }) => standby),
+  lateIntactNode: lateIntactLog('an ordinary node', 3, ordinaryNode),
+  soleLateSession: lateArbiter('the only member', 1, {}, linkLate),
+  recordsLateSession: lateArbiter('a cluster with records', 2, RECORDS, linkLate),
+  soleLateAnswer: lateArbiter('the only member', 1, {}, answerLate),
+  marksOfPredecessor: {
+    title: '[RC3] a successor counts the logs that an earlier recovering master has marked as read',
+    network: [2, 2],
+    spec: RECORDS,
+    play(play) {
+      const { hosts, master, standby } = play
+      play.demandVote('the chain runs')
+      play.kill()
+      play.start([master])
+      play.demand('the master waits for its standby', () => hasRaised(master, 'claimRefused'))
+      operate(play, { act: 'fence', nodes: [standby.node] })
+      play.demand('the master has read its own log', () => master.state.log.transferMarks.length > 0)
+      play.run(300)
+      play.kill([master])
+      play.start([standby])
+      for (let steps = 0; steps < 3 && !play.run(8_000, () => play.master === standby); steps++) followAdvice(play)
+      play.demand('the standby recovers', () => isLeading(standby.state) && standby.state.recovery !== null)
+      play.start(hosts)
+      play.demand('RC3 both logs end the recovery', () => play.registry.recovery === null, 10_000)
+      play.demandVote('the member votes again')
+    },
+  },
   foundedAgain: {
     title: '[RG2] a cluster that was founded again, and has changed its master unseen, contradicts no vote',
     network: [2, 2],
@@ -131,8 +218,9 @@ export const STALE_SCENES = {
 /**
  * @param registryMs how long the nodes run before the control plane does
  * @param apartMs how long master and standby then have no link
+ * @param then what happens when they have it again
  */
-function beyondTheLogs(when: string, registryMs: number, apartMs = 0): Scene {
+function beyondTheLogs(when: string, registryMs: number, apartMs = 0, then?: Scene['play']): Scene {
   return {
     title: `[RG2, RT11] the only member needs an operator if an archive shows that its disks are stale, ${when}`,
     network: [1, 2],
@@ -150,14 +238,96 @@ function beyondTheLogs(when: string, registryMs: number, apartMs = 0): Scene {
       play.run(registryMs)
       loseRegistry(play)
       const since = world.now
-      const votes = () => world.watch.votedAt.get(play.cluster)! > since
       play.run(apartMs)
       if (apartMs > 0) world.mend(master.node, standby.node)
-      play.forbid('RG2 no block is given up without an operator', 70_000, votes)
-      for (let steps = 0; steps < 3 && !play.run(8_000, votes); steps++) followAdvice(play)
+      then?.(play)
+      demandOperator(play, since)
+    },
+  }
+}
+
+function lateIntactLog(whose: string, nodes: number, pick: (play: Play) => Host): Scene {
+  return {
+    title: `[RG2, WL4] a master with a stale disk needs no operator if ${whose} has every record, and links late`,
+    network: [2, nodes],
+    spec: RECORDS,
+    play(play) {
+      const intact = pick(play)
+      const stale = play.hosts.filter((host) => host !== intact)
+      loseLaterEntries(play, stale)
+      for (const { node } of stale) play.world.cut(intact.node, node)
+      play.start()
+      play.run(play.random.pick([200, 3_000]))
+      for (const { node } of stale) play.world.mend(intact.node, node)
+      play.demand('RG2 the cluster is whole without an operator', () => play.isWhole(), 10_000)
       play.demandVote('the member votes again')
     },
   }
+}
+
+function lateArbiter(who: string, clusters: number, spec: Scene['spec'] & {}, start: Scene['play']): Scene {
+  const how = start === linkLate ? 'links' : 'answers'
+  return {
+    title: `[RG2] the master of ${who} does not lead by its stale disk if the arbiter ${how} 200 ms late`,
+    network: [clusters, 2],
+    spec,
+    play(play) {
+      const { master } = play
+      loseLaterEntries(play, play.hosts)
+      const since = play.world.now
+      start(play)
+      const hasResumed = () => master.events.some(({ event }) => event.kind === 'promoted' && event.resumed)
+      play.forbid('RG2 the master waits for the arbiter', 2_000, hasResumed)
+      demandOperator(play, since)
+    },
+  }
+}
+
+function linkLate(play: Play): void {
+  for (const { node } of play.hosts) play.world.cutEdge(node)
+  play.start()
+  play.run(200)
+  for (const { node } of play.hosts) play.world.mendEdge(node)
+}
+
+/** The master has its view of the registry before it has read the log of its standby. */
+function startBeforeSlowAnswers(play: Play, slowness: number): void {
+  const { world, master, standby } = play
+  world.cut(master.node, standby.node)
+  play.start()
+  play.run(100)
+  world.setEdgeAdversity({ loss: 0, duplication: 0, slowness })
+  world.mend(master.node, standby.node)
+}
+
+function answerLate(play: Play): void {
+  startBeforeSlowAnswers(play, 40)
+  play.run(200)
+  play.world.setEdgeAdversity({ loss: 0, duplication: 0, slowness: 1 })
+}
+
+/** The cluster does not vote until an operator follows the advice. */
+function demandOperator(play: Play, since = play.world.now): void {
+  // Twice `recoverAfter`, unless there is no fallback to wait for (WL4).
+  const quietMs = play.world.programs === null ? 70_000 : 10_000
+  const votes = () => play.world.watch.votedAt.get(play.cluster)! > since
+  play.forbid('RG2 nothing is given up without an operator', quietMs, votes)
+  for (let steps = 0; steps < 3 && !play.run(8_000, votes); steps++) followAdvice(play)
+  play.demandVote('the member votes again')
+}
+
+/** Stops the cluster, and puts back disks of these hosts that are shorter than the arbiter knows them. */
+function loseLaterEntries(play: Play, hosts: readonly Host[]): void {
+  const { programs } = play.world
+  if (programs !== null) programs.isCalm = true
+  programs?.startOn(play.master)
+  const putBack = snapshot(play, hosts)
+  // Another member would show the loss by the votes in a block, so there only records are lost.
+  if (play.world.clusters.length === 1) for (let blocks = 0; blocks < 8; blocks++) play.demandVote('the chain runs')
+  play.run(1_000)
+  const hasAll = (host: Host, { index, hash } = play.master.state.guard.last) => host.hasDurably(index, hash)
+  play.world.run(1_000, () => play.hosts.every((host) => hasAll(host)))
+  putBack()
 }
 
 /** Returns what stops all nodes, and boots these from the copies. */

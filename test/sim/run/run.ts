@@ -105,6 +105,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
       ? {}
       : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
     ...(spec.ailments?.includes('narrowUplink') && { wire: { mbit: WIDE_MBIT, delayMs: 0, isUplink: true } }),
+    ...(spec.crossingMs !== undefined && { wire: { mbit: WIDE_MBIT, delayMs: spec.crossingMs } }),
     rules: spec.rules,
     activation: spec.activation,
     changes: spec.changes ?? [],

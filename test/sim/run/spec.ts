@@ -77,6 +77,8 @@ export interface RunSpec {
   readonly lyingNewcomer?: Treachery
   /** Each node has a foreign engine, which asks for a signature this often; default: none. */
   readonly signsEveryMs?: number
+  /** The delay between the sites, one way; default: none. */
+  readonly crossingMs?: number
   /** Programs keep their logs in the clusters, and so many bytes of records cause a compaction; default: there are none. */
   readonly records?: Writing & { readonly bytesKept: number }
   /** The timings of the preset `fast`; default: those of `lan`. */
