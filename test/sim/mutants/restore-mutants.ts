@@ -13,6 +13,8 @@ const BEST = 'mastership/registry/eligibility/restore-best.ts'
 const RESTORE = 'mastership/registry/operators/restore.ts'
 const OFFER = 'mastership/registry/operators/self-restore.ts'
 const MASTER = 'node/restart/master.ts'
+const RUN_ELECTION = 'node/mastership/run-election.ts'
+const TRANSFER = 'node/log/receive-log-transfer.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
 const FOUNDING = 'mastership/registry/grants/founding.ts'
 const CHECKED = 'chain/state/checked-state.ts'
@@ -368,11 +370,13 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     sceneSpec('archiveAfterReturn'),
     off('node/recovery/binding-acts.ts', 'tip > logged + 1'),
   ),
-  defect('stale-log-counts', 'a recovery counts a log that an archive has overtaken', sceneSpec('archiveInRecovery'), [
-    'node/log/receive-log-transfer.ts',
-    'isBehind || ',
-    '',
-  ]),
+  defect(
+    'stale-log-counts',
+    'a recovery counts a log that an archive has overtaken',
+    sceneSpec('archiveInRecovery'),
+    [TRANSFER, 'isBehind || ', ''],
+    off(TRANSFER, 'provesStale(step.state, origin.logged)'),
+  ),
   defect('stale-logs-end-recovery', 'logs that have proven stale end a recovery', sceneSpec('archiveAfterLogs'), [
     'node/recovery/ending.ts',
     'isOvertaken(state) ? null : ',
@@ -388,7 +392,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'marks-not-read',
     'a successor ignores the logs that an earlier master has read',
     sceneSpec('marksOfPredecessor'),
-    ['node/log/receive-log-transfer.ts', 'agrees && missingLogs', 'false && missingLogs'],
+    [TRANSFER, 'agrees && missingLogs', 'false && missingLogs'],
   ),
   defect('stale-log-not-named', 'the arbiter does not tell a master that its log is stale', sceneSpec('staleRecords'), [
     'mastership/registry/eligibility/restarted.ts',
@@ -396,20 +400,34 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     '',
   ]),
   defect(
+    'stale-master-resumes',
+    'a master that the arbiter has refused leads by its disk',
+    sceneSpec('staleRecords'),
+    [MASTER, ' || resumesFromStaleDisk(step.state)', ''],
+    off(RUN_ELECTION, 'isLeading(step.state) && resumesFromStaleDisk(step.state)'),
+  ),
+  defect(
     'late-refusal-ignored',
     'a master that leads by its disk ignores the refusal of the arbiter',
     sceneSpec('lateRefusal'),
-    [MASTER, "election.role.kind === 'master' && 'required' in role", "role.kind === 'returning'"],
+    off(RUN_ELECTION, 'isLeading(step.state) && resumesFromStaleDisk(step.state)'),
+  ),
+  defect('given-up-log-cut', 'a log that was given up is cut unread', sceneSpec('lateRefusal'), [
+    'node/log/send-log-transfer.ts',
+    'log.isDiskIntact || ',
+    'true || ',
+  ]),
+  defect(
+    'stale-master-blocks-standby',
+    'a master that waits for a grant keeps its standby from taking over',
+    sceneSpec('unheldTail'),
+    off('mastership/election/reporting.ts', 'state.hasStaleDisk'),
   ),
   defect(
-    'stale-report-decides',
-    'the arbiter judges a master by the log that it had before it read its standby',
+    'stale-master-gives-up',
+    'a refused master gives up before it has read an intact log',
     sceneSpec('lateIntactStandby'),
-    [
-      'mastership/registry/eligibility/restarted.ts',
-      'mayBeOld && logRefusal(registry, hearing, claim) !== null',
-      'logIsShort(hearing, claim.node)',
-    ],
+    [RUN_ELECTION, 'isLeading(step.state) && ', ''],
   ),
   defect(
     'sole-member-skips-arbiter',
@@ -425,15 +443,15 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   ),
   defect('resumes-before-answer', 'a master resumes while its claim is on its way', sceneSpec('soleLateAnswer'), [
     MASTER,
-    'return view.frozen === null &&',
-    'return false &&',
+    'return election.view.frozen === null',
+    'return false',
   ]),
   defect(
     'stale-marks-count',
     'a successor counts a marked log that an archive has overtaken',
     sceneSpec('archiveThenSuccessor'),
-    off('node/log/receive-log-transfer.ts', 'provesStale(step.state, Math.max(height, decided))'),
-    off('node/log/receive-log-transfer.ts', 'provesStale(step.state, origin.logged)'),
+    off(TRANSFER, 'provesStale(step.state, Math.max(height, decided))'),
+    off(TRANSFER, 'provesStale(step.state, origin.logged)'),
   ),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [
     'node/restart/machine.ts',

@@ -243,7 +243,7 @@ function votesOfWrites(play: Play, beforeEach = () => {}): readonly SentVote[] {
   world.watch.stepped = (host, before, input, step) => {
     stepped(host, before, input, step)
     if (host !== master || input.kind !== 'signed' || input.signed.kind !== 'vote') return
-    const to = step.stream.flatMap((send) => (send.kind === 'peer' && send.message.t === 'vote' ? send.to : []))
+    const to = (step.stream ?? []).flatMap((send) => (send.kind === 'peer' && send.message.t === 'vote' ? send.to : []))
     votes.push({ ...input.signed.vote, to })
   }
   for (const _ of [1, 2, 3, 4]) {

@@ -69,15 +69,43 @@ export const STALE_SCENES = {
     },
   ),
   staleRecords: {
-    title: '[RG2, WL4] a master gives up its records if the arbiter knows a longer log',
+    title: '[RG2, WL4] a master waits for an operator, and keeps its records, if the arbiter knows a longer log',
     network: [2, 2],
     spec: RECORDS,
     play(play) {
       const { master } = play
       loseLaterEntries(play, play.hosts)
       play.start()
-      play.demand('RG2 the master gives up its log', () => hasRaised(master, 'log-outdated'), 2_000)
+      play.demand('RG2 the arbiter refuses the master', () => master.state.election.hasStaleDisk, 2_000)
       demandOperator(play)
+      play.demand('RG2 the master keeps its log', () => !hasRaised(master, 'log-outdated'), 0)
+    },
+  },
+  unheldTail: {
+    title: '[RG2] a current standby takes over from a stale master that had reported entries which were never held',
+    network: [1, 2],
+    play(play) {
+      const { world, master, standby } = play
+      play.demandVote('the chain runs')
+      const copy = master.disk.copy()
+      play.demandVote('the chain runs')
+      play.run(300)
+      world.cutEdgeAndCarriers(standby.node)
+      world.clogOneWay(master.node, standby.node)
+      world.submit(master.node, 'never held')
+      play.run(400)
+      play.kill([master])
+      master.putBack(copy)
+      world.mend(master.node, standby.node)
+      world.cutEdge(master.node)
+      play.start()
+      play.run(100)
+      world.mendEdge(standby.node)
+      play.run(100)
+      world.mendEdge(master.node)
+      play.demand('the arbiter refuses the master', () => master.state.election.hasStaleDisk, 2_000)
+      play.demand('RG2 the standby takes over', () => play.master === standby, 5_000)
+      play.demandVote('the member votes again')
     },
   },
   lateRefusal: {
@@ -95,6 +123,8 @@ export const STALE_SCENES = {
       world.setEdgeAdversity({ loss: 0, duplication: 0, slowness: 1 })
       play.demand('RG2 the master gives up its log', () => hasRaised(master, 'log-outdated'), 2_000)
       demandOperator(play)
+      const isRead = play.master === master || hasRaised(master, 'legacy-handed-over')
+      play.demand('RC3 a log that was given up is not cut unread', () => isRead, 0)
     },
   },
   lateIntactStandby: lateIntactLog('its standby', 2, ({ standby }) => standby),
