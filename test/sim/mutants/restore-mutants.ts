@@ -65,13 +65,13 @@ const by = (invariant: InvariantName, mutant: Mutant): Mutant => ({ ...mutant, b
 const off = (file: string, condition: string): Change => [file, condition, 'false']
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [
-  by(
-    CONTRADICTED,
-    defect(
-      'old-sync-set-goes-on',
-      'a master whose whole sync set has old disks is refused a new epoch, and goes on under the old one',
-      disaster([1, 2], 'removal', { registry: 'kept', disks: ['old', 'old', 'old'] }),
-      off('mastership/registry/eligibility/restarted.ts', "claim.evidence.kind === 'own'"),
+  defect(
+    'old-sync-set-goes-on',
+    'a master whose whole sync set has old disks is refused a new epoch, and goes on under the old one',
+    sceneSpec('arbiterAfterResume'),
+    off(
+      'mastership/registry/eligibility/restarted.ts',
+      "(claim.evidence.kind === 'own' && logIsShort(hearing, claim.node))",
     ),
   ),
   by(

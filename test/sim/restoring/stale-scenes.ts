@@ -2,6 +2,7 @@
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Host } from '../../support/world/host.ts'
 import { actsIn } from '../../support/world/invariants/recovery-ends.ts'
+import { Programs } from '../../support/world/programs.ts'
 import { playLaterBlocks } from './later-blocks.ts'
 import { followAdvice, operate } from './operator.ts'
 import type { Play } from './play.ts'
@@ -132,6 +133,21 @@ export const STALE_SCENES = {
   soleLateSession: lateArbiter('the only member', 1, {}, linkLate),
   recordsLateSession: lateArbiter('a cluster with records', 2, RECORDS, linkLate),
   soleLateAnswer: lateArbiter('the only member', 1, {}, answerLate),
+  arbiterAfterResume: {
+    title: '[RG2] a master that leads by its stale disk recovers as soon as its arbiter links',
+    network: [1, 2],
+    spec: { loadEveryMs: 1e9 },
+    play(play) {
+      const { world, hosts, master } = play
+      loseLaterEntries(play, hosts)
+      for (const { node } of hosts) world.cutEdge(node)
+      play.start()
+      play.demand('the master leads by its disk', () => isLeading(master.state))
+      for (const { node } of hosts) world.mendEdge(node)
+      play.demand('RG2 the arbiter grants a recovery', () => play.registry.recovery !== null, 500)
+      demandOperator(play)
+    },
+  },
   marksOfPredecessor: {
     title: '[RC3] a successor counts the logs that an earlier recovering master has marked as read',
     network: [2, 2],
@@ -349,8 +365,10 @@ function demandOperator(play: Play, since = play.world.now): void {
 /** Stops the cluster, and puts back disks of these hosts that are shorter than the arbiter knows them. */
 function loseLaterEntries(play: Play, hosts: readonly Host[]): void {
   const { programs } = play.world
-  if (programs !== null) programs.isCalm = true
-  programs?.startOn(play.master)
+  if (programs instanceof Programs) {
+    programs.isCalm = true
+    programs.startOn(play.master)
+  }
   const putBack = snapshot(play, hosts)
   // Another member would show the loss by the votes in a block, so there only records are lost.
   if (play.world.clusters.length === 1) for (let blocks = 0; blocks < 8; blocks++) play.demandVote('the chain runs')

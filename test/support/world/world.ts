@@ -68,7 +68,7 @@ export class World {
   /** Foreign engines beside the nodes. */
   engines: (Pick<Engines, 'signed'> & Partial<Engines>) | null = null
   /** Programs that keep their logs in the clusters. */
-  programs: Pick<Programs, 'take' | 'startOn' | 'isCalm'> | null = null
+  programs: Pick<Programs, 'take'> | null = null
   readonly rejected: { readonly node: NodeId; readonly why: string; readonly code?: ErrorCode }[] = []
   readonly #schedule = new Schedule()
   readonly #links: Links
