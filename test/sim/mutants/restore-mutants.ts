@@ -12,6 +12,9 @@ const ADOPT = 'mastership/registry/operators/restore-adopt.ts'
 const BEST = 'mastership/registry/eligibility/restore-best.ts'
 const RESTORE = 'mastership/registry/operators/restore.ts'
 const OFFER = 'mastership/registry/operators/self-restore.ts'
+const MASTER = 'node/restart/master.ts'
+const RUN_ELECTION = 'node/mastership/run-election.ts'
+const TRANSFER = 'node/log/receive-log-transfer.ts'
 const MEMORY = 'node/restart/registry-memory.ts'
 const FOUNDING = 'mastership/registry/grants/founding.ts'
 const CHECKED = 'chain/state/checked-state.ts'
@@ -62,13 +65,13 @@ const by = (invariant: InvariantName, mutant: Mutant): Mutant => ({ ...mutant, b
 const off = (file: string, condition: string): Change => [file, condition, 'false']
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [
-  by(
-    CONTRADICTED,
-    defect(
-      'old-sync-set-goes-on',
-      'a master whose whole sync set has old disks is refused a new epoch, and goes on under the old one',
-      disaster([1, 2], 'removal', { registry: 'kept', disks: ['old', 'old', 'old'] }),
-      off('mastership/registry/eligibility/restarted.ts', "claim.evidence.kind === 'own'"),
+  defect(
+    'old-sync-set-goes-on',
+    'a master whose whole sync set has old disks is refused a new epoch, and goes on under the old one',
+    sceneSpec('arbiterAfterResume'),
+    off(
+      'mastership/registry/eligibility/restarted.ts',
+      "(claim.evidence.kind === 'own' && logIsShort(hearing, claim.node))",
     ),
   ),
   by(
@@ -367,16 +370,89 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     sceneSpec('archiveAfterReturn'),
     off('node/recovery/binding-acts.ts', 'tip > logged + 1'),
   ),
-  defect('stale-log-counts', 'a recovery counts a log that an archive has overtaken', sceneSpec('archiveInRecovery'), [
-    'node/log/receive-log-transfer.ts',
-    'isBehind || ',
-    '',
-  ]),
+  defect(
+    'stale-log-counts',
+    'a recovery counts a log that an archive has overtaken',
+    sceneSpec('archiveInRecovery'),
+    [TRANSFER, 'isBehind || ', ''],
+    off(TRANSFER, 'provesStale(step.state, origin.logged)'),
+  ),
   defect('stale-logs-end-recovery', 'logs that have proven stale end a recovery', sceneSpec('archiveAfterLogs'), [
     'node/recovery/ending.ts',
     'isOvertaken(state) ? null : ',
     '',
   ]),
+  defect(
+    'restart-ends-doubt',
+    'a recovering master forgets at a restart that its logs are stale',
+    sceneSpec('archiveThenRestart'),
+    ['node/recovery/ending.ts', ' || provesStale(state, Math.max(last.height, ...taken))', ''],
+  ),
+  defect(
+    'marks-not-read',
+    'a successor ignores the logs that an earlier master has read',
+    sceneSpec('marksOfPredecessor'),
+    [TRANSFER, 'agrees && missingLogs', 'false && missingLogs'],
+  ),
+  defect('stale-log-not-named', 'the arbiter does not tell a master that its log is stale', sceneSpec('staleRecords'), [
+    'mastership/registry/eligibility/restarted.ts',
+    "isStale ? 'STALE' : ",
+    '',
+  ]),
+  defect(
+    'stale-master-resumes',
+    'a master that the arbiter has refused leads by its disk',
+    sceneSpec('staleRecords'),
+    [MASTER, ' || resumesFromStaleDisk(step.state)', ''],
+    off(RUN_ELECTION, 'isLeading(step.state) && resumesFromStaleDisk(step.state)'),
+  ),
+  defect(
+    'late-refusal-ignored',
+    'a master that leads by its disk ignores the refusal of the arbiter',
+    sceneSpec('lateRefusal'),
+    off(RUN_ELECTION, 'isLeading(step.state) && resumesFromStaleDisk(step.state)'),
+  ),
+  defect('given-up-log-cut', 'a log that was given up is cut unread', sceneSpec('lateRefusal'), [
+    'node/log/send-log-transfer.ts',
+    'log.isDiskIntact || ',
+    'true || ',
+  ]),
+  defect(
+    'stale-master-blocks-standby',
+    'a master that waits for a grant keeps its standby from taking over',
+    sceneSpec('unheldTail'),
+    off('mastership/election/reporting.ts', 'state.hasStaleDisk'),
+  ),
+  defect(
+    'stale-master-gives-up',
+    'a refused master gives up before it has read an intact log',
+    sceneSpec('lateIntactStandby'),
+    [RUN_ELECTION, 'isLeading(step.state) && ', ''],
+  ),
+  defect(
+    'sole-member-skips-arbiter',
+    'the only member resumes before its arbiter has linked',
+    sceneSpec('soleLateSession'),
+    [MASTER, ' || !hasWitnesses(state)', ''],
+  ),
+  defect(
+    'records-skip-arbiter',
+    'a cluster with records resumes before its arbiter has linked',
+    sceneSpec('recordsLateSession'),
+    [MASTER, 'config.keepsRecords === true || !hasWitnesses(state)', 'otherVotersBut(state, new Set()).length === 0'],
+  ),
+  defect('resumes-before-answer', 'a master resumes while its claim is on its way', sceneSpec('soleLateAnswer'), [
+    MASTER,
+    'return election.view.frozen === null',
+    'return false',
+  ]),
+  defect(
+    'stale-marks-count',
+    'a successor counts a marked log that an archive has overtaken',
+    sceneSpec('archiveThenSuccessor'),
+    off(TRANSFER, 'provesStale(step.state, Math.max(height, decided))'),
+    off(TRANSFER, 'provesStale(step.state, origin.logged)'),
+  ),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [
     'node/restart/machine.ts',
     '?? { tip: 0 }',
