@@ -152,7 +152,7 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     'copies-stay-off',
     'a master relies on its standby although it is asked for its votes',
     PASS_ON,
-    'context.now < state.log.ownCopies.until',
+    'vote.height <= state.log.ownCopies.until',
     'false',
   ),
   shownIn(

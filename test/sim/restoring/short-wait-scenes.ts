@@ -237,7 +237,11 @@ type SentVote = Vote & { readonly to: readonly string[] }
 /** The votes of the first master during one write in each turn, and the nodes to which it sent them when they were released. */
 function votesOfWrites(play: Play, beforeEach = () => {}): readonly SentVote[] {
   const { master, world } = play
-  play.demand('no question keeps the own copies on', () => master.clock.now() >= master.state.heights.ownCopies.until)
+  play.demand(
+    'no question keeps the own copies on',
+    () => master.state.chain.tip.height >= master.state.log.ownCopies.until,
+    60_000,
+  )
   const votes: SentVote[] = []
   const stepped = world.watch.stepped.bind(world.watch)
   world.watch.stepped = (host, before, input, step) => {

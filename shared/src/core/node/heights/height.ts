@@ -356,7 +356,7 @@ export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
   if (signed.kind === 'vote') {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
-    const served = servedByStandby(step, signed.vote)
+    const served = servedByStandby(step.state, signed.vote)
     for (const to of masters) if (!served.includes(to)) step.stream.push({ kind: 'peer', to, message })
     timeVotes(step, signed.vote)
     if (placeOf(step, signed.vote.height) === 'current') runConsensus(step, { kind: 'vote', vote: signed.vote })

@@ -166,8 +166,8 @@ export interface LogState {
   readonly keeping: Keeping | null
   /** GU2: the votes of the newest height that a standby was asked to pass on. */
   readonly offered: { readonly height: number; readonly votes: readonly string[] }
-  /** GU2: until when this master sends those votes itself too, and for how long that was decided. */
-  readonly ownCopies: { readonly until: number; readonly ms: number }
+  /** GU2: up to which height this master sends those votes itself too, and for how many heights it has decided that. */
+  readonly ownCopies: { readonly until: number; readonly heights: number }
   /** EL8: nodes that left the sync set, and how long they wait before they are offered again. */
   readonly backOffs: ReadonlyMap<NodeId, BackOff>
   /** EL6: why this node must re-sync before it may be elected; null when it need not. */
@@ -199,7 +199,7 @@ export const BLANK_LOG = {
   registryHeard: false,
   keeping: null,
   offered: { height: 0, votes: [] },
-  ownCopies: { until: Number.NEGATIVE_INFINITY, ms: 0 },
+  ownCopies: { until: 0, heights: 0 },
   backOffs: new Map(),
   catchUp: null,
   fetchedUpTo: 0,
