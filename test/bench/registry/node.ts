@@ -3,6 +3,7 @@
  * statements. It has no chain: heights and logs grow with the clock.
  */
 
+import { randomBytes } from 'node:crypto'
 import type { ClusterId, Epoch, Hash, Jws, LogIndex } from '@baton/shared/base/ids'
 import { isNewer } from '@baton/shared/core/mastership/election/known'
 import { FOLLOWER_REPORT_MS } from '@baton/shared/core/mastership/election/reporting'
@@ -51,6 +52,7 @@ export class RegistryNode {
     const { network, node, certificate, keys } = identity
     const proof = { network, cluster: cluster.cluster, node, priority: 0, noFailover: false }
     const addresses = { peerAddress: `${node}.example.org:7100`, apiAddress: `${node}.example.org:7101` }
+    const instance = { id: randomBytes(16).toString('hex'), place: addresses.peerAddress }
     const hasGrant = () => this.state !== null
     this.#link = controlLink({
       authorityUrl,
@@ -58,7 +60,7 @@ export class RegistryNode {
       identity: {
         certificate,
         get proof() {
-          return { ...proof, ...addresses, hasGrant: hasGrant() }
+          return { ...proof, ...addresses, instance, hasGrant: hasGrant() }
         },
         privateKey: keys.privateKey,
       },
