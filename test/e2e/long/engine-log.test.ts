@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { baton, batonWithin } from '../../support/e2e/command.ts'
 import { joinNode } from '../../support/e2e/join.ts'
 import type { E2eNetwork, E2eOptions } from '../../support/e2e/network.ts'
-import { tokenOf } from '../../support/e2e/operator.ts'
+import { askArbiter, tokenOf } from '../../support/e2e/operator.ts'
 import { openLog, startGuarded } from '../../support/engines/guarded.ts'
 import { framed, LogClient, recordsIn } from '../../support/engines/log-client.ts'
 
@@ -150,22 +150,57 @@ test.each([
       cpSync(backupOf(files.node), files.dataFolder, { recursive: true })
       network.start(files.node)
     }
-    const url = nodes[0]!.files.apiAddress
-    const status = async () => (await baton('status', '--url', url)).output
-    await expect.poll(status, SLOWLY).toContain('baton recovery continue c1')
-    expect.soft(await status()).not.toContain('c1 takes part')
-    expect.soft(await status()).not.toContain('ends by itself')
-    for (const { files } of nodes) await expect(new LogClient(files).read()).rejects.toThrow(/503 (STALE|NOT_MASTER)/)
-    const tokenFile = join(network.folder, 'owner.token')
-    writeFileSync(tokenFile, await tokenOf(network, 'c1', 'owner'), { mode: 0o600 })
-    const access = [
-      '--token',
-      tokenFile,
-      '--authority-url',
-      'majorities' in options ? `http://${url}` : network.authorityUrl,
-    ]
-    const continued = await batonWithin(SLOWLY.timeout, 'recovery', 'continue', 'c1', '--yes', ...access)
-    expect(continued).toMatchObject({ status: 0 })
-    expect(recordsIn((await openLog(network)).body)).toEqual(['saved'])
+    await continueAsAdvised(network, 'majorities' in options)
   },
 )
+
+test.each([
+  ['the only member', {}],
+  ['one of four members', { clusters: [3, 1, 1, 1] }],
+] as const)(
+  '[WL4, RG2] %s is booted from snapshots: no read is answered until an operator follows the status',
+  async (_, options) => {
+    const network = await start(options)
+    const nodes = network.nodes.filter(({ files }) => files.cluster === 'c1')
+    const { log } = await openLog(network)
+    await log.append(framed('saved'))
+    const snapshotOf = (node: string) => join(network.folder, `snapshot-${node}`)
+    for (const node of nodes) node.freeze()
+    for (const { files } of nodes)
+      cpSync(files.dataFolder, snapshotOf(files.node), { recursive: true, filter: isNoSocket })
+    for (const node of nodes) node.thaw()
+    for (let lost = 0; lost < 50; lost++) await log.append(framed('lost'))
+    const since = performance.now()
+    const haveReported = async () => {
+      const waitedMs = performance.now() - since
+      const { heard } = await askArbiter(network, 'c1', (arbiter) => arbiter.status('c1'))
+      return heard.every(({ reportAgeMs }) => (reportAgeMs ?? Infinity) < waitedMs / 2)
+    }
+    await expect.poll(haveReported, SLOWLY).toBe(true)
+    await Promise.all(nodes.map((node) => node.kill()))
+    for (const { files } of nodes) {
+      rmSync(files.dataFolder, { recursive: true })
+      cpSync(snapshotOf(files.node), files.dataFolder, { recursive: true })
+      network.start(files.node)
+    }
+    await continueAsAdvised(network, false)
+  },
+)
+
+const isNoSocket = (path: string) => !statSync(path).isSocket()
+
+async function continueAsAdvised(network: E2eNetwork, isOwnArbiter: boolean): Promise<void> {
+  const nodes = network.nodes.filter(({ files }) => files.cluster === 'c1')
+  const url = nodes[0]!.files.apiAddress
+  const status = async () => (await baton('status', '--url', url)).output
+  await expect.poll(status, SLOWLY).toContain('baton recovery continue c1')
+  expect.soft(await status()).not.toContain('c1 takes part')
+  expect.soft(await status()).not.toContain('ends by itself')
+  for (const { files } of nodes) await expect(new LogClient(files).read()).rejects.toThrow(/503 (STALE|NOT_MASTER)/)
+  const tokenFile = join(network.folder, 'owner.token')
+  writeFileSync(tokenFile, await tokenOf(network, 'c1', 'owner'), { mode: 0o600 })
+  const access = ['--token', tokenFile, '--authority-url', isOwnArbiter ? `http://${url}` : network.authorityUrl]
+  const continued = await batonWithin(SLOWLY.timeout, 'recovery', 'continue', 'c1', '--yes', ...access)
+  expect(continued).toMatchObject({ status: 0 })
+  expect(recordsIn((await openLog(network)).body)).toEqual(['saved'])
+}

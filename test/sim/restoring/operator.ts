@@ -1,6 +1,8 @@
 /** An operator whose member does not vote takes the next step that the product advises. */
+import type { Instant } from '@baton/shared/base/ids'
 import { missingFirstNodes } from '@baton/shared/core/mastership/registry/grants/founding'
 import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { waitOf } from '../../../node-runtime/src/daemon/status/wait.ts'
 import { advisedFence } from '../../support/world/fencing.ts'
 import type { Host } from '../../support/world/host.ts'
 import { isFrozen } from '../../support/world/invariants/scene.ts'
@@ -42,6 +44,8 @@ function advice({ registry, stage, world, hosts, cluster, deciding }: Play): Ope
   // As the command does: a node without its log does not claim beside one that has it.
   const whole = hosts.filter(({ disk }) => !disk.resync.needed)
   const best = (whole.length > 0 ? whole : hosts).reduce((a, b) => (b.disk.tip > a.disk.tip ? b : a))
+  const stale = hosts.find((host) => host.alive && waitOf(host.state, host.clock.now() as Instant)?.isStale)
+  if (stale !== undefined && world.programs !== null) return { act: 'allow-data-loss', node: stale.node }
   // RG2: a cluster that keeps records recovers only on an operator's word that no other master runs.
   if (master === null && world.programs !== null && registry.fenced === null)
     return {

@@ -151,6 +151,7 @@ export const explanationSchema = z
     switchover: z.object({ to: z.string().nullable(), why: z.string().nullable() }),
     masterHeardMs: z.number().nullable(),
     shortLogs: z.array(z.string()).optional().openapi({ description: 'The nodes that report an incomplete log.' }),
+    hasStaleMaster: z.literal(true).optional().openapi({ description: 'The master waits because its disk is stale.' }),
     listenedMs: z
       .number()
       .openapi({ description: 'Time since the start of the authority. It has heard nothing earlier.' }),

@@ -94,9 +94,14 @@ async function restoreFirst(client: AuthorityClient, cluster: string, options: O
 /** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
 async function nextStep(client: AuthorityClient, cluster: string) {
   const inventory = await inventoryOf(client, cluster)
-  const { state, heard, alive, shortLogs } = await listen(client, cluster)
+  const { state, heard, alive, shortLogs, hasStaleMaster } = await listen(client, cluster)
   let operation: Operation | null = null
-  const heir = alive === undefined ? heirIn(state, heard, inventory.tips, shortLogs) : null
+  // A master with a stale disk has read the logs of all other nodes.
+  const heir = hasStaleMaster
+    ? state.master
+    : alive === undefined
+      ? heirIn(state, heard, inventory.tips, shortLogs)
+      : null
   if (heir !== null) operation = { name: 'allow-data-loss', cluster, fields: { node: heir } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }
   return { state, operation, alive, heir, inventory }
@@ -107,7 +112,7 @@ async function listen(client: AuthorityClient, cluster: string) {
   const found = await lookUntil(LISTENS_WITHIN_MS, async () => {
     const { state, heard } = await founded(client, cluster)
     // Asked second, so that a restart between the two questions shows.
-    const { masterHeardMs, listenedMs, shortLogs = [] } = await client.explain(cluster)
+    const { masterHeardMs, listenedMs, shortLogs = [], hasStaleMaster } = await client.explain(cluster)
     // Another node may hear a master that does not reach the arbiter itself.
     const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
     const running = [
@@ -116,7 +121,9 @@ async function listen(client: AuthorityClient, cluster: string) {
     ]
     // A restored node runs, but cannot lead with its incomplete log.
     const alive = running.find((node) => !shortLogs.includes(node))
-    return alive !== undefined || listenedMs >= LIMITS.lostAfterMs ? { state, heard, alive, shortLogs } : null
+    return alive !== undefined || listenedMs >= LIMITS.lostAfterMs
+      ? { state, heard, alive, shortLogs, hasStaleMaster }
+      : null
   })
   if (found !== null) return found
   const why = `the arbiter of ${cluster} starts again and again, so it cannot tell whether nodes are lost: nothing was done`

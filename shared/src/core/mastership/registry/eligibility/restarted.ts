@@ -29,7 +29,7 @@ export function restartRefusal(
   context: RegistryContext,
 ): Refusal | null {
   const { policy } = registry
-  const { fenced } = permissionsInForce(registry, hearing, context)
+  const { fenced, dataLoss } = permissionsInForce(registry, hearing, context)
   const heir = heirs(registry, hearing, context).find((node) => {
     return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
   })
@@ -41,7 +41,7 @@ export function restartRefusal(
   // A current master has read the log of each heir, so none has what it lacks.
   if (heir !== undefined && claim.restarted === true) return waits(`${heir} can take over without a recovery`)
   const needsWord = policy.recovery === 'operator' || (claim.signs === true && claim.fences !== true)
-  if (fenced !== null || !needsWord) return null
+  if (fenced !== null || dataLoss?.node === claim.node || !needsWord) return null
   return waits('waits for the rest of the sync set, or for an operator to confirm that those hosts are fenced')
 }
 

@@ -48,6 +48,8 @@ export interface Explanation extends ErrorLists {
   readonly listenedMs: number
   /** EL6: the nodes that report an incomplete log. Missing if there are none. */
   readonly shortLogs?: readonly NodeId[]
+  /** RG2: the master has read all logs, and waits for a grant because its disk is stale. */
+  readonly hasStaleMaster?: true
 }
 
 const RESTARTED = 'it has restarted, so it needs the whole log of a leading master first, or a recovery'
@@ -109,6 +111,7 @@ export function explain(
     masterHeardMs,
     listenedMs,
     ...(shortLogs.length > 0 && { shortLogs }),
+    ...(wait?.isStale && { hasStaleMaster: true }),
   }
 }
 
