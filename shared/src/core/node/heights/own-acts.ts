@@ -48,11 +48,18 @@ export function dropOwnActs(step: CurrentStep): void {
   if (step.state.heights.ownActs !== null) setHeights(step, { ownActs: null })
 }
 
-/** Without an operator's order, a member that has forgotten something is asked again: it cannot vote yet, and may still find later blocks. */
+/**
+ * Without an operator's order, a member that has forgotten something is asked again: it cannot vote yet, and may still find later blocks. The acts that it
+ * shows count at once, because the others may make a quorum without it.
+ */
 export function hearOwnActs(step: CurrentStep, input: Extract<NodeInput, { kind: 'acts' }>): void {
   const known = step.state.heights.ownActs
-  if (known !== null && (input.doubt !== 'unsure' || isOverruled(step.state)))
-    setHeights(step, { ownActs: { ...known, ...hearActs(step.state, known, input) } })
+  if (known === null) return
+  const counts = input.doubt !== 'unsure' || isOverruled(step.state)
+  const byPlace = new Map([...input.acts, ...known.seen].map((act) => [described(contentOf(act)).place, act]))
+  setHeights(step, {
+    ownActs: { ...known, ...(counts && hearActs(step.state, known, input)), seen: [...byPlace.values()] },
+  })
 }
 
 /** GU7: an act needs its block. If that is not at hand, the cluster leaves the round by a nil prevote in the next one, and so signs nothing in it. */
