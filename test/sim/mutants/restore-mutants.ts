@@ -1,6 +1,7 @@
 /** Defects of the ways in which a cluster gets its redundancy back: RG13, GU8, SP4 and PL4. */
 import { posix } from 'node:path'
 import type { InvariantName } from '../../support/world/invariants/scene.ts'
+import { readCorpus } from '../corpus.ts'
 import type { Disaster, Loss } from '../restoring/disaster-spec.ts'
 import { type Move, sceneSpec } from '../restoring/spec.ts'
 import type { RunSpec } from '../run/spec.ts'
@@ -253,6 +254,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       disaster([2, 2], 'removal', { registry: 'kept', disks: ['lost', 'kept', 'kept'] }, INTACT),
       ['node/heights/own-acts.ts', 'adopt(step, contentOf(act))', 'void act'],
     ),
+  ),
+  defect(
+    'unsure-vote-ignored',
+    'a restored master ignores its vote if only an unsure member shows it',
+    readCorpus().find(({ spec }) => spec.seed === 2892)!.spec,
+    ['node/heights/own-acts.ts', '[...input.acts, ...known.seen]', '[...(counts ? input.acts : []), ...known.seen]'],
   ),
   defect('mark-not-signed', 'a restore does not take the mark from the grant', sceneSpec('onlyLog'), [
     ADOPT,
