@@ -173,3 +173,14 @@ test('[SE4] --restart does not make a sealed list plain, however often it is tri
   await expect(submit('again.jsonl', plain, { restart: true })).rejects.toThrow('were sealed')
   expect((await client.query('record/again/2')).value).toBeNull()
 })
+
+test('[CLI21] a new list skips a sealed record without a question, unless another file has overwritten it', async () => {
+  const send = (name: string, records: Record<string, string>) => {
+    const lines = Object.entries(records).map(([key, value]) => ({ put: { key, value } }))
+    return submit(name, lines, { sealFor: [seller] })
+  }
+  for (const day of ['1', '2']) expect(await send('daily', { state: 'open', day })).toBe(0)
+  expect(await shown('record', 'state', 'seller')).toMatchObject({ value: 'open', version: 1 })
+  await send('urgent', { state: 'blocked' })
+  await expect(send('daily', { state: 'open', day: '3' })).rejects.toThrow('asked')
+})
