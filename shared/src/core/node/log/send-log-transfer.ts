@@ -13,7 +13,7 @@ import { positionAt } from '../../mastership/guard/log.ts'
 import type { OwnToken } from '../../mastership/store.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { onlyLogged } from '../peers/later-copies.ts'
-import { type NodeState, tipHeight } from '../state.ts'
+import { isGivenUp, type NodeState, tipHeight } from '../state.ts'
 import { runGuard, storeCrossed } from './run-guard.ts'
 
 /** EL5, GU3: the guard promises the highest token at once, and follows its master as soon as this log may be cut. */
@@ -62,7 +62,8 @@ function isRecovering({ peers: { masterships }, config }: NodeState, token: Toke
  */
 function mustTransfer(state: NodeState, { token, node }: OwnToken): boolean {
   const { log, guard } = state
-  const isOfNoUse = log.resync !== null && (log.isDiskIntact || guard.last.index === guard.base.index)
+  const isOfNoUse =
+    log.resync !== null && (log.isDiskIntact || isGivenUp(state) || guard.last.index === guard.base.index)
   if (isOfNoUse || node === state.config.election.node || !isRecovering(state, token)) return false
   return log.crossed === null || !sameToken(log.crossed, token)
 }

@@ -11,7 +11,7 @@ import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
 import { permissionsInForce } from '../eligibility/permissions.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
-import { needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
+import { codeFor, needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { settlingRefusal } from '../planner/limits.ts'
 import { judgeMove } from '../planner/unfit-master.ts'
@@ -47,8 +47,10 @@ export function judgeClaim(
     barsAgainst(registry, hearing, claim, context),
   )
   // A barred master may continue when no standby takes over (RG9). After this time, a dead standby no longer blocks it.
-  if (barred !== null)
-    return refuse(isClaimOfMaster(registry, claim) ? { ...barred, retryAfterMs: LIMITS.standbySilentMs } : barred)
+  if (barred !== null) {
+    const code = barred.code === 'NOT_ELECTABLE' ? codeFor(hearing, claim) : barred.code
+    return refuse(isClaimOfMaster(registry, claim) ? { ...barred, code, retryAfterMs: LIMITS.standbySilentMs } : barred)
+  }
   const { dataLoss } = permissionsInForce(registry, hearing, context)
   const judged = override(dataLoss, claim, judgeCase(registry, hearing, claim, resignation, context))
   if ('code' in judged) return refuse(judged)
