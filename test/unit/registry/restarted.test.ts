@@ -146,6 +146,14 @@ describe('a standby that reports a restart', () => {
     expect(cluster.claim(A, OWN)).toEqual({ ok: true })
   })
 
+  test('[RG2 RG9] a barred master is told that its disk is stale', () => {
+    const cluster = foundedCluster()
+    cluster.order('o-1', A)
+    cluster.register(A)
+    cluster.report(A, SHORT)
+    expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toMatchObject({ code: 'STALE' })
+  })
+
   test.each([B, null])('[RG2 EL8] gets no planned switchover until it is current: to %s', (to) => {
     const cluster = foundedCluster()
     const ask = () => cluster.operator({ act: 'switchover', id: 's-1', to, at: 0 as UnixMs })

@@ -1,5 +1,6 @@
 /** What a file asks for, read before anything is sent. */
 
+import { createHash } from 'node:crypto'
 import type { PublicKey } from '@baton/shared/base/ids'
 import type { Result } from '@baton/shared/base/result'
 import { isToSeal, sealsIn } from '../../client/action.ts'
@@ -41,6 +42,8 @@ export interface Plan {
   /** The keys of the first and the last record that is not sealed. */
   readonly plain: readonly string[]
   readonly writesRecords: boolean
+  /** The hash of the digests of `lines`, in the order of the file. */
+  readonly list: string
   /** The first line that needs a key. */
   readonly unsigned: InputLine | null
 }
@@ -61,6 +64,7 @@ export async function planOf(
   const doubted = new Listed<InputLine>(DOUBTS_TOLD)
   let total = 0
   let writesRecords = false
+  const list = createHash('sha256')
   let plain: readonly string[] = []
   if (signer !== null) checks.knows(signer)
   for await (const line of input) {
@@ -72,6 +76,7 @@ export async function planOf(
     if (!content.ok) continue
     const digest = digestOf(content.value, signer)
     lines.add(digest)
+    list.update(digest)
     const actions = actionsIn(content.value)
     const [first] = actions
     if (first !== undefined) unsigned ??= line
@@ -106,6 +111,7 @@ export async function planOf(
     sequences,
     readers,
     writesRecords,
+    list: list.digest('hex'),
     unsigned,
   }
 }

@@ -56,12 +56,15 @@ const entrySchema = z.union([
   z.object({ dropped: z.string(), lines: digests.optional() }),
   /** The payments from here on come from a table that is read with this mapping and these options. */
   z.object({ reading: z.string() }),
+  /** The list of the run that has just ended: the hash of the digests of its lines, and their number. */
+  z.object({ list: z.string(), length: z.int() }),
   /** A run has sealed all records, so later ones must too. */
   z.object({ sealed: z.literal(true) }),
   /** Whether the last run has ended with every line executed. */
   z.object({ complete: z.boolean() }),
 ])
 export type Entry = z.infer<typeof entrySchema>
+export type List = Extract<Entry, { list: string }>
 export type Sent = Extract<Entry, { sent: string }>
 
 /** Whether the ledger still refuses a reference that it has executed at that time. Versions before 0.5.0 have noted no time. */

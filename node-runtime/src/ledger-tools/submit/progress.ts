@@ -8,7 +8,7 @@ import type { ChainFacts } from '../../client/chain-facts.ts'
 import { reasonOf } from '../../platform/files/file-error.ts'
 import { Counts } from './counts.ts'
 import { FlushedFile, wholeLines } from './flushed-file.ts'
-import { asLine, type Entry, keepsReference, readEntry, type Sent } from './progress-entries.ts'
+import { asLine, type Entry, keepsReference, type List, readEntry, type Sent } from './progress-entries.ts'
 
 /** What sending needs of it. */
 export interface Journal {
@@ -29,6 +29,8 @@ export class Progress implements Journal {
   /** The digests of the lines that were executed. */
   readonly executed = new Counts()
   isSealed = false
+  /** Null if it is unknown, as after a crash. */
+  lastList: List | null = null
   readonly #open = new Map<string, Sent>()
   readonly #paying: string[] = []
   #isComplete = false
@@ -143,7 +145,8 @@ export class Progress implements Journal {
     if (!this.isSealed) this.#append({ sealed: true })
   }
 
-  ended(complete: boolean): void {
+  ended(complete: boolean, list: List | null): void {
+    if (list !== null && list.list !== this.lastList?.list) this.#append(list)
     if (complete !== this.#isComplete) this.#append({ complete })
   }
 
@@ -170,6 +173,7 @@ export class Progress implements Journal {
     this.#isComplete = 'complete' in entry && entry.complete
     if ('sent' in entry) {
       this.#open.set(entry.sent, entry)
+      this.lastList = null
       if (entry.again) for (const digest of entry.lines) this.executed.take(digest)
       else if (entry.pays) this.#paying.push(entry.sent)
     } else if ('done' in entry) {
@@ -179,6 +183,7 @@ export class Progress implements Journal {
       this.#open.delete(entry.dropped)
       for (const digest of entry.lines ?? []) this.executed.take(digest)
     } else if ('reading' in entry) this.#reading = entry.reading
+    else if ('list' in entry) this.lastList = entry
     else if ('sealed' in entry) this.isSealed = true
   }
 }

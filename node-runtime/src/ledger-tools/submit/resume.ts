@@ -73,7 +73,7 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
   let begun: Begun | null = null
   const close = async (isComplete: boolean) => {
     try {
-      if (begun !== null) await end(begun, isComplete)
+      if (begun !== null) await end(begun, isComplete, plan)
     } finally {
       begun?.paid?.close()
       await locked.close()
@@ -151,8 +151,8 @@ async function open({ client, pair, lines }: Resuming, locked: ProgressFile): Pr
   return locked.open((file, header) => convertEarlier(file, header, converting))
 }
 
-async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void> {
-  progress.ended(isComplete)
+async function end({ progress, paid }: Begun, isComplete: boolean, plan: Plan | null): Promise<void> {
+  progress.ended(isComplete, plan?.writesRecords ? { list: plan.list, length: plan.lines.total } : null)
   await progress.flushed()
   const taken = progress.taken()
   // The progress file knows a payment with a reference under another digest.

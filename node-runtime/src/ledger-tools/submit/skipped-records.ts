@@ -1,5 +1,6 @@
 /** CLI21: a line that was executed is skipped. This finds a `put` among those whose record would not end with its value. */
 
+import { createHash } from 'node:crypto'
 import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
@@ -20,31 +21,39 @@ interface Write {
   readonly key: string
   readonly value: string
   readonly line: InputLine
+  /** The number of lines before it that can be submitted. */
+  readonly at: number
   readonly digest: string
   /** False if this run sends the line, or if the ledger would not execute it again because it has a version or a reference. */
   readonly isSkipped: boolean
   /** It is skipped, and this run sends an earlier line of the same record. */
   readonly isOverwritten: boolean
+  /** An earlier line has the same record. */
+  readonly isRewrite: boolean
+  /** Its outcome is not known yet. */
+  readonly isOpen: boolean
 }
 
 /**
- * A list that has kept all its executed lines is continued, so only its own order matters. Any other may be a new list, and then the ledger must
- * still have the values of the skipped lines.
+ * Lines that repeat the list of the last run are not looked up. If executed lines have left the file, it may be a new list,
+ * and the ledger must still have the values of all skipped lines. Otherwise lines may have moved, which matters for records that the file writes twice.
  */
 export async function confirmSkippedRecords(changed: Changed, client: Pick<BatonClient, 'query'>): Promise<void> {
   const { plan, progress, terminal } = changed
   if (!plan.writesRecords || progress.executed.total + progress.open.length === 0) return
-  const isContinued = progress.executed.missingIn(plan.lines) === 0
-  if (isContinued && plan.lines.total === progress.executed.total) return
+  const repeated = (await beginsWithLastList(changed)) ? progress.lastList!.length : 0
+  if (repeated === plan.lines.total && plan.lines.missingIn(progress.executed) === 0) return
+  const mayBeNew = progress.executed.missingIn(plan.lines) > 0
   let executedBy: Counts | undefined
-  const isOutdated = async ({ key, value, digest, isSkipped, isOverwritten }: Write) => {
+  const isOutdated = async ({ key, value, digest, isSkipped, isOverwritten, isRewrite, isOpen, at }: Write) => {
     if (isOverwritten) return true
-    if (!isSkipped || isContinued || progress.executed.of(digest) === 0) return false
+    if (!isSkipped || at < repeated || !(mayBeNew || isRewrite) || isOpen) return false
     const record = (await client.query(`record/${key}`).catch(nullFor('BAD_REQUEST')))?.value as
       | RecordEntry
       | null
       | undefined
-    if (!record || record.value === value) return false
+    // Another application may answer with anything.
+    if (record?.value === undefined || record.value === value) return false
     // A sealed value differs from its line.
     executedBy ??= transactionsOfLines(progress)
     return executedBy.of(shortDigest(record.transaction + digest)) === 0
@@ -61,28 +70,44 @@ export async function confirmSkippedRecords(changed: Changed, client: Pick<Baton
   const [[key, line] = []] = outdated
   if (line === undefined) return
   await terminal.confirm(
-    `${line} would be skipped, because ${progress.file} shows it as executed. But the record ${JSON.stringify(key)} would end with another value`,
+    `${line} would be skipped, because ${progress.file} shows it as executed. But the record ${JSON.stringify(key)} may end with another value`,
     'if this is a new list, add --restart, which executes every line. To skip the line, add --yes',
     'skip',
   )
 }
 
+async function beginsWithLastList({ plan, progress: { lastList }, signer, lines }: Changed): Promise<boolean> {
+  if (lastList === null || lastList.length >= plan.lines.total) return lastList?.list === plan.list
+  const list = createHash('sha256')
+  let left = lastList.length
+  for await (const line of lines()) {
+    const content = readLine(line)
+    if (content.ok && left-- > 0) list.update(digestOf(content.value, signer))
+  }
+  return list.digest('hex') === lastList.list
+}
+
 /** In the order of the file, several at a time. */
 async function* writesIn({ progress, signer, lines }: Changed): AsyncGenerator<readonly Write[]> {
-  const [taken, sent] = [progress.taken(), new Counts()]
+  const [taken, executed, sent, written] = [progress.taken(), progress.executed.copy(), new Counts(), new Counts()]
   let writes: Write[] = []
+  let at = -1
   for await (const line of lines()) {
     const content = readLine(line)
     if (!content.ok) continue
+    at += 1
     const [digest, actions] = [digestOf(content.value, signer), actionsIn(content.value)]
     const isTaken = taken.take(digest)
+    const isOpen = isTaken && !executed.take(digest)
     for (const action of actions) {
       if (action.kind !== 'put') continue
       const { key, value, ifVersion } = action
-      if (!isTaken) sent.add(shortDigest(key))
+      const record = shortDigest(key)
+      written.add(record)
+      if (!isTaken) sent.add(record)
       const isSkipped = isTaken && ifVersion === undefined && !actions.some(hasReference)
-      const isOverwritten = isSkipped && sent.total > 0 && sent.of(shortDigest(key)) > 0
-      writes.push({ key, value, line, digest, isSkipped, isOverwritten })
+      const isOverwritten = isSkipped && sent.of(record) > 0
+      writes.push({ key, value, line, at, digest, isSkipped, isOverwritten, isOpen, isRewrite: written.of(record) > 1 })
     }
     if (writes.length < QUERIES_AT_ONCE) continue
     yield writes

@@ -18,7 +18,7 @@ test('[CLI21] a new list under an old name asks before it skips a record that an
   const { run, node } = await hired()
   for (const value of ['open', 'blocked']) expect((await run([put('same', '1'), put('k', value)])).status).toBe(0)
   const third = [put('same', '1'), put('k', 'open')]
-  expect(await run(third)).toEqual(refused('the record "k" would end with another value'))
+  expect(await run(third)).toEqual(refused('the record "k" may end with another value'))
   expect((await run(third, { restart: true })).status).toBe(0)
   expect(node.read('record/k')).toMatchObject({ value: 'open' })
 })
@@ -100,4 +100,20 @@ test('[CLI21] the rest of a new list with equal payments needs no confirmation',
   node.fund(PAYER, 10_000)
   expect((await run(list('feb'))).status).toBe(0)
   expect(received(1, 2)).toEqual([6_000, 6_000])
+})
+
+test('[CLI21] a list of executed lines in another order asks before it leaves a record with the wrong value', async () => {
+  const { run } = await hired()
+  for (const value of ['open', 'blocked']) await run([put('k', value)])
+  expect(await run([put('k', 'blocked'), put('k', 'open')])).toEqual(refused('line 2 would be skipped'))
+})
+
+test('[CLI21] a list that is repeated or grows asks nothing, whatever has happened to its records since', async () => {
+  const { run, write, submit } = await hired()
+  await run([put('j', '1')])
+  await run([put('k', 'open')])
+  write('b', [put('k', 'paid')])
+  await submit('b')
+  expect((await run([put('k', 'open')])).status).toBe(0)
+  expect((await run([put('k', 'open'), put('x', '1')])).status).toBe(0)
 })
