@@ -227,6 +227,7 @@ export class Endpoint {
 
   async #probe(): Promise<'well' | 'cut-off'> {
     if (this.#prober === null) throw this.#unreachable('it takes no probes')
+    this.#places.makeWayForProbe(this.silence)
     const { status, text } = await this.#exchange(this.#prober, { method: 'GET', path: PROBE_PATH }).catch(
       (error: unknown) => {
         // API38: this says nothing against the node.
@@ -244,7 +245,8 @@ export class Endpoint {
     if (this.#places.areShared && performance.now() < this.#probeAnewAt) return
     this.#probeAnewAt = performance.now() + CONNECT_MS
     const connection = this.#single()
-    await this.#exchange(connection, { method: 'GET', path: PROBE_PATH }, CONNECT_MS).catch(() => undefined)
+    const signal = this.#places.signalOfSecondProbe(this.silence)
+    await this.#exchange(connection, { method: 'GET', path: PROBE_PATH, signal }, CONNECT_MS).catch(() => undefined)
     this.#singles?.delete(connection)
     await connection.close()
   }

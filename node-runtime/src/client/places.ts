@@ -15,6 +15,8 @@ export class Places {
   /** By node, oldest first. */
   readonly #waiting = new Map<SilenceWatch, Map<Taker, () => void>>()
 
+  readonly #secondProbes = new Map<SilenceWatch, AbortController>()
+
   /** By all nodes. */
   readonly areShared: boolean
 
@@ -61,6 +63,18 @@ export class Places {
     this.#waiting.set(node, queue)
     this.#holders.add(next)
     granted()
+  }
+
+  /** A node can have a second probe on a new connection, which may be the last one of the platform. */
+  signalOfSecondProbe(node: SilenceWatch): AbortSignal {
+    const probe = new AbortController()
+    this.#secondProbes.set(node, probe)
+    return probe.signal
+  }
+
+  /** Frees a connection for the probe of this node. Otherwise it would count as silent too, and no request would give way to it. */
+  makeWayForProbe(node: SilenceWatch): void {
+    for (const [other, probe] of this.#secondProbes) if (other !== node) probe.abort()
   }
 
   #best() {

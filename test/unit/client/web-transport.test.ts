@@ -103,6 +103,10 @@ test('[API37] questions to a frozen standby do not starve a write', async () => 
   web.frozen.add('n3')
   for (const state of times(4, () => client.transactionState(HASH_A))) state.catch(() => undefined)
   await expect.poll(() => web.asked.filter((path) => path.startsWith('/n3/v1'))).toHaveLength(4)
+  // With its two probes, the frozen node has all connections.
+  await expect
+    .poll(() => web.asked.filter((path) => path === '/n3/master').length, { timeout: 10_000 })
+    .toBeGreaterThanOrEqual(2)
   expect(await client.submit(BYTES, { signal: AbortSignal.timeout(15_000) })).toMatchObject({ node: 'n1' })
 })
 
