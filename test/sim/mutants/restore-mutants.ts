@@ -375,14 +375,19 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'stale-logs-roll-forward',
     'the only member goes on from the end of an archive that is ahead of its logs',
     sceneSpec('archiveAfterReturn'),
-    off('node/recovery/binding-acts.ts', 'tip > logged + 1'),
+    ['node/recovery/binding-acts.ts', '<= reach ||', '<= reach + 1 ||'],
   ),
+  defect('precommit-out-of-reach', 'a log that ends with a precommit counts as stale', sceneSpec('archivedPrecommit'), [
+    'node/log/reach.ts',
+    "content.type === 'precommit' &&",
+    'false &&',
+  ]),
   defect(
     'stale-log-counts',
     'a recovery counts a log that an archive has overtaken',
     sceneSpec('archiveInRecovery'),
     [TRANSFER, 'isBehind || ', ''],
-    off(TRANSFER, 'provesStale(step.state, origin.logged)'),
+    off(TRANSFER, 'provesStale(step.state, origin.reach)'),
   ),
   defect('stale-logs-end-recovery', 'logs that have proven stale end a recovery', sceneSpec('archiveAfterLogs'), [
     'node/recovery/ending.ts',
@@ -393,7 +398,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'restart-ends-doubt',
     'a recovering master forgets at a restart that its logs are stale',
     sceneSpec('archiveThenRestart'),
-    ['node/recovery/ending.ts', ' || provesStale(state, Math.max(last.height, ...taken))', ''],
+    ['node/open.ts', 'reach: reached!', 'reach: tip'],
   ),
   defect(
     'marks-not-read',
@@ -402,9 +407,9 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     [TRANSFER, 'agrees && missingLogs', 'false && missingLogs'],
   ),
   defect('stale-log-not-named', 'the arbiter does not tell a master that its log is stale', sceneSpec('staleRecords'), [
-    'mastership/registry/eligibility/restarted.ts',
-    "isStale ? 'STALE' : ",
-    '',
+    'mastership/registry/grants/claim.ts',
+    'isStale ? refuse(',
+    'false ? refuse(',
   ]),
   defect(
     'stale-master-resumes',
@@ -457,8 +462,8 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'stale-marks-count',
     'a successor counts a marked log that an archive has overtaken',
     sceneSpec('archiveThenSuccessor'),
-    off(TRANSFER, 'provesStale(step.state, Math.max(height, decided))'),
-    off(TRANSFER, 'provesStale(step.state, origin.logged)'),
+    off(TRANSFER, 'provesStale(step.state, reach)'),
+    off(TRANSFER, 'provesStale(step.state, origin.reach)'),
   ),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [
     'node/restart/machine.ts',

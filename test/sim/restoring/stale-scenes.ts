@@ -69,6 +69,30 @@ export const STALE_SCENES = {
       playLaterBlocks(play.world, master)
     },
   ),
+  archivedPrecommit: {
+    title: '[RG2, RT11] the only member needs no operator if an archive has the block of its last precommit',
+    network: [1, 2],
+    spec: { loadEveryMs: 1e9 },
+    play(play) {
+      const { world, hosts, master, standby } = play
+      play.demandVote('the chain runs')
+      play.run(300)
+      const height = master.disk.tip + 1
+      const hasPrecommit = ({ disk }: Host) =>
+        [...actsIn(play.cluster, disk.entries)].some((act) => act.includes(` ${height}/0 precommit`))
+      world.submit(master.node, 'archived')
+      play.demand('both disks have the precommit', () => hosts.every(hasPrecommit))
+      const copies = hosts.map(({ disk }) => disk.copy())
+      play.demand('the standby has the block', () => standby.disk.tip === height)
+      play.kill()
+      for (const host of hosts) host.archive = Object.assign(standby.disk.copy(), { entries: [] })
+      for (const [at, host] of hosts.entries()) host.putBack(copies[at]!)
+      play.deciding.stop()
+      play.start()
+      for (const host of hosts) playLaterBlocks(world, host)
+      play.demandVote('RG2 the member votes again without an operator')
+    },
+  },
   staleRecords: {
     title: '[RG2, WL4] a master waits for an operator, and keeps its records, if the arbiter knows a longer log',
     network: [2, 2],
@@ -268,12 +292,15 @@ export const STALE_SCENES = {
  */
 function beyondTheLogs(when: string, registryMs: number, apartMs = 0, then?: Scene['play']): Scene {
   return {
-    title: `[RG2, RT11] the only member needs an operator if an archive shows that its disks are stale, ${when}`,
+    title: `[RG2, RT11] the only member needs an operator if an archive is one block ahead of its logs, ${when}`,
     network: [1, 2],
+    spec: { loadEveryMs: 1e9 },
     play(play) {
       const { world, hosts, master, standby } = play
       const putBack = snapshot(play, hosts)
-      for (const _ of [1, 2, 3]) play.demandVote('the chain runs')
+      const { tip } = standby.disk
+      world.submit(master.node, 'archived')
+      play.demand('the standby has one more block', () => standby.disk.tip === tip + 1)
       for (const host of hosts) host.archive = Object.assign(standby.disk.copy(), { entries: [] })
       play.demandVote('a block that no archive has')
       putBack()

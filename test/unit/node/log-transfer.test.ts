@@ -399,7 +399,7 @@ test('[RC3 GU7] transferred entries replace earlier ones, which the clean epoch 
   const { state } = world.host('c1-n1')
   const vote = { kind: 'vote', height: 9 as Height, round: 0 as never, type: 'prevote', block: null } as const
   const at = (index: number) => ({ index: index as never, content: vote })
-  const mark = { from: 'c1-n2' as NodeId, height: 8 as Height, token: state.guard.token }
+  const mark = { from: 'c1-n2' as NodeId, height: 8 as Height, reach: 8, token: state.guard.token }
   const begin = { ...mark, part: 'begin', index: 5 as never } as const
   const clean = { token: epoch(0), syncSet: [mark.from] }
   const acts = [at(3), at(6), at(9)]

@@ -39,7 +39,9 @@ export function compactRecords(step: CurrentStep): void {
 
 function compactUpTo(step: CurrentStep, upTo: LogIndex): void {
   logTokens(step)
-  setLog(step, { executedAt: step.state.log.executedAt.filter(({ index }) => index > upTo) })
+  const { executedAt, reach } = step.state.log
+  const isKept = ({ index }: { readonly index: LogIndex }) => index > upTo
+  setLog(step, { executedAt: executedAt.filter(isKept), reach: reach.filter(isKept) })
   runGuard(step, { kind: 'compact', upTo })
 }
 

@@ -12,6 +12,7 @@ import { NO_FACTS } from '../facts.ts'
 import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { leaveOnDisk } from './on-disk.ts'
+import { reachAfter } from './reach.ts'
 import { afterEntry, changeRecords, forgetRecords } from './records/series.ts'
 import { keepSignature } from './signatures.ts'
 import type { DecidedHeight, KnownBody, LogState } from './types.ts'
@@ -24,6 +25,10 @@ export function interpret(
   from: 'own' | 'master',
 ): void {
   const tip = tipHeight(step.state)
+  const before = step.state.log.reach.at(-1)?.height ?? null
+  const reached = reachAfter(before, content)
+  if (reached !== null && reached !== before)
+    setLog(step, { reach: [...step.state.log.reach, { height: reached, index }] })
   switch (content.kind) {
     case 'barrier':
       return
@@ -73,7 +78,7 @@ export function interpret(
       const { kind: _, ...mark } = content
       // Compacted marks are dropped: their acts belong to decided heights.
       const transferMarks = step.state.log.transferMarks.filter((known) => known.index > step.state.guard.base.index)
-      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token }] })
+      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token, reach: reached! }] })
       return
     }
     case 'signature':
@@ -140,12 +145,13 @@ export function forgetExecuted(step: CurrentStep, height: Height, index: LogInde
 /** GU3: the entries above `after` were truncated. Removes from the state what they said. */
 export function forgetAfter(step: CurrentStep, after: LogIndex): void {
   forgetRecords(step, after)
-  const { bodies, acts, transferMarks, decided, executedAt, signatures } = step.state.log
+  const { bodies, acts, transferMarks, decided, executedAt, reach, signatures } = step.state.log
   setLog(step, {
     acts: acts.filter((act) => act.index <= after),
     transferMarks: transferMarks.filter(({ index }) => index <= after),
     signatures: signatures.filter(({ index }) => index <= after),
     executedAt: executedAt.filter(({ index }) => index <= after),
+    reach: reach.filter(({ index }) => index <= after),
     bodies: new Map(
       [...bodies].map(([hash, body]) => [
         hash,

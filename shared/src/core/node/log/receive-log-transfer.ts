@@ -14,10 +14,11 @@ import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { bindingActs, covers, described, endMarks, isWhole, logsRead, provesStale } from '../recovery/binding-acts.ts'
 import { hasWitnesses, lastClean, marked, missingLogs } from '../recovery/ending.ts'
-import { expectTransfer, noteCurrentLog, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
+import { expectTransfer, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken, lowersHeight } from './interpret.ts'
 import { logBody, logDecided } from './log-entries.ts'
+import { reachAfter } from './reach.ts'
 import { adoptCopy, copyRecords, NOTHING_COPIED } from './records/copying.ts'
 import { writeEntry } from './run-guard.ts'
 import type { IncomingTransfer } from './types.ts'
@@ -59,7 +60,7 @@ export function readOwnLog(step: CurrentStep): void {
   const { node } = config.election
   const { origin } = recovery
   if (!marked(clean).includes(node) || !isWhole(origin, clean) || isStale(clean, node, origin.length)) return
-  if (clean.syncSet.includes(node) && provesStale(step.state, origin.logged)) noteStaleLog(step)
+  if (clean.syncSet.includes(node) && provesStale(step.state, origin.reach)) noteStaleLog(step)
   else takeOver(step, node, bindingContents(step.state))
 }
 
@@ -72,7 +73,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   const { recovery } = step.state
   if (recovery === null) return
   const before: IncomingTransfer | undefined = message.first
-    ? { end: message.after, contents: [], records: NOTHING_COPIED }
+    ? { end: message.after, contents: [], records: NOTHING_COPIED, reach: message.after.index === 0 ? 0 : null }
     : recovery.incoming.get(from)
   if (before === undefined || before.end.hash !== message.after.hash) return
   const incoming = extended(step, before, message)
@@ -89,10 +90,9 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   // Compaction may now remove the drafts of other senders.
   if (adoptCopy(step, incoming.records)) restartTransfers(step)
   const counts = marked(clean).includes(from) && isWhole(message, clean)
-  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.decided ?? Infinity)
+  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.reach ?? Infinity)
   const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
-  if (counts && !isShort && clean.syncSet.includes(from)) noteCurrentLog(step)
   if (counts && !isShort) {
     if (!readLog(step, from, incoming.contents, clean)) releaseSender(step, from)
     return
@@ -103,10 +103,10 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
 
 /** A log that has changed in this recovery no longer counts itself. But it has the acts of each log that an earlier master has marked in it as read. */
 function readMarked(step: CurrentStep, { marks = [], contents }: IncomingTransfer, clean: LastClean): void {
-  for (const { from, height, decided = 0 } of endMarks(marks, clean)) {
+  for (const { from, height, reach } of endMarks(marks, clean)) {
     // That master has taken only the acts above its own tip.
     if (height > tipHeight(step.state)) continue
-    if (clean.syncSet.includes(from) && provesStale(step.state, Math.max(height, decided))) continue
+    if (clean.syncSet.includes(from) && provesStale(step.state, reach)) continue
     const binding = bindingContents(step.state)
     const agrees = covers(step.state, contents, binding) || covers(step.state, binding, contents)
     if (agrees && missingLogs(step.state).includes(from)) readLog(step, from, contents, clean)
@@ -117,7 +117,7 @@ function readMarked(step: CurrentStep, { marks = [], contents }: IncomingTransfe
 function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
   let contents = [...before.contents]
   const marks = [...(before.marks ?? [])]
-  let { end, records, decided } = before
+  let { end, records, reach } = before
   for (const entry of entries) {
     if (entry.index !== end.index + 1 || entry.previous !== end.hash) return null
     end = { index: entry.index, hash: entry.hash }
@@ -125,14 +125,13 @@ function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogT
     if (!content.ok) return null
     // The sender took over a log in an earlier recovery, which replaced its acts.
     if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
+    reach = reachAfter(reach, content.value)
     if (content.value.kind === 'legacy')
-      marks.push({ ...content.value, index: entry.index, token: entry.token, decided })
-    const certificate = content.value.kind === 'decided' ? decodeCertificate(content.value.certificate) : null
-    if (certificate?.ok) decided = Math.max(decided ?? 0, certificate.value.height)
+      marks.push({ ...content.value, index: entry.index, token: entry.token, reach: reach! })
     if (isOfUse(step, content.value)) contents.push(content.value)
     if (content.value.kind === 'records') records = copyRecords(step, records, entry.index, content.value)
   }
-  return contents.length <= LIMITS.transferEntries ? { end, contents, records, decided, marks } : null
+  return contents.length <= LIMITS.transferEntries ? { end, contents, records, reach, marks } : null
 }
 
 function isOfUse(step: CurrentStep, content: EntryContent): boolean {

@@ -14,14 +14,20 @@ import type { CopiedRecords, RecordsState } from './records/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
 export interface TransferMark {
-  /** In a log that is arriving: the highest decided height before this mark. */
-  readonly decided?: number | undefined
+  /** The reach of the log up to this mark. */
+  readonly reach: number
   readonly part: 'begin' | 'end'
   readonly from: NodeId
   readonly height: Height
   readonly index: LogIndex
   /** The token it was written under. */
   readonly token: Token
+}
+
+/** An entry that changes the reach of its log (`reach.ts`). */
+export interface ReachStep {
+  readonly height: number
+  readonly index: LogIndex
 }
 
 export interface BackOff {
@@ -41,8 +47,7 @@ export interface LoggedSignature {
 
 /** What has arrived of one log: its end so far, and its entries above this master's tip. */
 export interface IncomingTransfer {
-  /** The highest decided height in the entries so far. */
-  readonly decided?: number | undefined
+  readonly reach: number | null
   readonly marks?: readonly TransferMark[]
   readonly end: LogPosition
   readonly contents: readonly EntryContent[]
@@ -141,6 +146,8 @@ export interface LogState {
   readonly onDisk: Span | null
   /** Log indices of executed heights, oldest first: what may be compacted (GU6). */
   readonly executedAt: readonly { readonly height: Height; readonly index: LogIndex }[]
+  /** In log order. */
+  readonly reach: readonly ReachStep[]
   /** SG1: the newest held `signature` entry of the log, and those after it. */
   readonly signatures: readonly LoggedSignature[]
   readonly records: RecordsState

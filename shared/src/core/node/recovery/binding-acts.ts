@@ -1,13 +1,13 @@
 /** Which acts in the log bind this cluster, and whether a log is complete enough to end a recovery (RC3). */
 
-import { compareTokens, sameToken } from '../../../base/ids.ts'
+import { type ClusterId, compareTokens, sameToken } from '../../../base/ids.ts'
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
 import type { LastClean } from '../../../formats/registry-view.ts'
 import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import type { ActContent } from '../../chain/consensus/resume.ts'
 import type { LoggedAct, TransferMark } from '../log/types.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { votersOf } from '../voters.ts'
+import { votersNow, votersOf } from '../voters.ts'
 import type { LogOrigin } from './types.ts'
 
 /** True if nothing was cut from the log or written to it since the last clean epoch. An empty log proves nothing. */
@@ -17,13 +17,15 @@ export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): bo
 }
 
 /**
- * A sole voter decides a block only when its sync set holds the decision of the one before. So logs that end earlier are stale, and no other member can tell
- * whether the copy has the last block. The votes of a signer do not depend on these blocks (SG10).
+ * Each block of a sole voter is within the reach of its sync set. So logs that end earlier are stale, and no other member can tell whether the copy has
+ * the last block. The same holds for the block that leaves a voter alone. The votes of a signer do not depend on these blocks (SG10).
  */
-export function provesStale(state: NodeState, logged: number): boolean {
+export function provesStale(state: NodeState, reach: number): boolean {
+  const { config, log } = state
   const tip = tipHeight(state)
-  const isSole = () => votersOf(state, tip).every((cluster) => cluster === state.config.election.cluster)
-  return tip > logged + 1 && state.config.signs !== true && isSole()
+  if (Math.max(tip, ...log.decided.keys()) <= reach || config.signs === true) return false
+  const isOwn = (cluster: ClusterId) => cluster === config.election.cluster
+  return votersOf(state, tip).some(isOwn) && (votersOf(state, tip).every(isOwn) || votersNow(state).every(isOwn))
 }
 
 /** Whether the grant of this master says `recovering`, and the recovery has not ended. That end is stored separately. */

@@ -41,11 +41,8 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
  * The end marks show it also to a master that has restarted since, and to a successor.
  */
 function isOvertaken(state: NodeState): boolean {
-  const { recovery, config, log } = state
   const last = heldLog(state)
-  if (last === null || config.signs === true || hasWitnesses(state)) return false
-  const taken = log.executedAt.flatMap(({ height, index }) => (index < last.index ? height : []))
-  return recovery?.lacksPrecommit === true || provesStale(state, Math.max(last.height, ...taken))
+  return last !== null && !hasWitnesses(state) && provesStale(state, last.reach)
 }
 
 /**

@@ -18,11 +18,12 @@ import type { CommitCertificate } from '../../chain/types.ts'
 import { NO_TOKEN } from '../../mastership/election/known.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
+import { logReach } from '../log/reach.ts'
 import type { IncomingTransfer } from '../log/types.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { clusterLedBy, foreignMasters } from '../peers/masters.ts'
 import { isNamed } from '../peers/superseded.ts'
-import { loggedDecisions, loggedHeight, type NodeState, tipHeight } from '../state.ts'
+import { type NodeState, tipHeight } from '../state.ts'
 import { hasLeft, isQuorumOf, isQuorumWith, otherVotersBut, votersOf } from '../voters.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
 import { awaitsFallback, heldLog, lastClean, recoveredBy } from './ending.ts'
@@ -37,8 +38,7 @@ export function beginRecovery(step: CurrentStep, token: Token): void {
   const { now } = step.context
   // EL6: the rest of a damaged log proves as little as an empty one.
   const lastToken = state.log.resync === null ? state.guard.last.token : NO_TOKEN
-  const logged = Math.max(loggedHeight(state) ?? tipHeight(state), ...loggedDecisions(state))
-  const origin = { crossed: state.log.crossed, lastToken, length: state.guard.last.index, logged }
+  const origin = { crossed: state.log.crossed, lastToken, length: state.guard.last.index, reach: logReach(state) }
   setRecovery(step, {
     acks: new Map(),
     horizon: null,
@@ -224,12 +224,5 @@ export function compareWithLogs(step: CurrentStep, { height, round, block, votes
   const own = votes.find(({ cluster }) => cluster === state.config.election.cluster)
   if (!clean || own === undefined || !sameToken(own, clean.token) || state.log.decided.has(height)) return
   const isRead = logsRead(state, clean).some(({ from }) => clean.syncSet.includes(from))
-  if (isRead && !isLogged(bindingActs(state), { ...own, height, round, block, type: 'precommit' }))
-    setRecovery(step, { ...state.recovery!, hasStaleLog: true, lacksPrecommit: true })
-}
-
-/** A log of the sync set has arrived that reaches as far as the fetched blocks. */
-export function noteCurrentLog(step: CurrentStep): void {
-  const { recovery } = step.state
-  if (recovery !== null) setRecovery(step, { ...recovery, lacksPrecommit: false })
+  if (isRead && !isLogged(bindingActs(state), { ...own, height, round, block, type: 'precommit' })) noteStaleLog(step)
 }

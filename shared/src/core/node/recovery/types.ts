@@ -14,11 +14,9 @@ export interface Recovery {
   /** The highest height whose decision the required set holds. */
   readonly heldHeight: number
   /** What this node's own log was before the grant. It may be the log of a node of the last clean sync set (RC3). */
-  readonly origin: LogOrigin & { readonly length: number; readonly logged: number }
+  readonly origin: LogOrigin & { readonly length: number; readonly reach: number }
   /** RC3: a log of the mark has proven stale, so a fallback would trust disks that are known to have gone back. */
   readonly hasStaleLog?: true
-  /** RC3: a fetched block has a precommit of this cluster, and the logs that were read before it lack that precommit. */
-  readonly lacksPrecommit?: boolean
   readonly incoming: ReadonlyMap<NodeId, IncomingTransfer>
   /** Null until a log is held here: no later act can be held with the help of the node that it came from. */
   readonly witnesses: ActAnswers | null

@@ -6,6 +6,7 @@ import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 import { awaited } from '../../mastership/guard/returning.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
+import { logReach } from '../log/reach.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { awaitsCopy, unheardPromises } from '../peers/later-copies.ts'
@@ -13,7 +14,7 @@ import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLogged, mustRecover, provesStale } from '../recovery/binding-acts.ts'
 import { hasWitnesses } from '../recovery/ending.ts'
 import { decidedElsewhere } from '../results/results.ts'
-import { loggedHeight, type NodeState, tipHeight } from '../state.ts'
+import { type NodeState, tipHeight } from '../state.ts'
 import { hasLeft, isQuorumWith, otherVotersBut } from '../voters.ts'
 import type { Restart, RestartInput, Verdict } from './types.ts'
 
@@ -37,8 +38,8 @@ export function lackedLogs({ restart: { phase }, guard }: NodeState): readonly N
 /** No time ends this phase: a log that is not read may have a vote that this disk has lost. A master that lacks one asks for a recovery. */
 export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | Verdict {
   if (awaited(step.state.guard).length > 0 || !isSettled(step.state)) return waits(step, phase)
-  const logged = loggedHeight(step.state) ?? tipHeight(step.state)
-  return { kind: 'checking', logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
+  const reach = logReach(step.state)
+  return { kind: 'checking', reach, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
 export function hearWitness({ state }: CurrentStep, phase: Phase<'checking'>, input: Input<'acts'>): Restart {
@@ -61,8 +62,8 @@ export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart 
   }
   const { answered } = witnesses
   const isWitnessed = isQuorumWith(state, witnesses.sure)
-  const { logged, toldAt } = phase
-  if (isAnswered) return { kind: 'executing', logged, height: decidedElsewhere(state), answered, isWitnessed, toldAt }
+  const { reach, toldAt } = phase
+  if (isAnswered) return { kind: 'executing', reach, height: decidedElsewhere(state), answered, isWitnessed, toldAt }
   // MB24: the voters that do not answer may have left. Only the blocks show that.
   startCatchUp(step, highestPeerHeight(state))
   return waits(step, { ...phase, witnesses })
@@ -96,19 +97,19 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   const isDone =
     (tip >= phase.height && lacksNone && !awaitsLongerLog(step.state, step.context.now)) || hasLeft(step.state)
   if (!isDone || !isStored || !isSettled(step.state) || resumesFromStaleDisk(step.state)) return waits(step, phase)
-  const stale = mustRecover(step.state) ? null : whyStale(step.state, phase.logged)
+  const stale = mustRecover(step.state) ? null : whyStale(step.state, phase.reach)
   if (stale !== null) return { kind: 'giveUp', why: stale }
   if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
   // MB24: these blocks have changed the voters.
-  return { kind: 'checking', logged: phase.logged, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
+  return { kind: 'checking', reach: phase.reach, witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
-function whyStale(state: NodeState, logged: number): string | null {
+function whyStale(state: NodeState, reach: number): string | null {
   const { role, last } = state.guard
   if (role.kind === 'returning' && role.overtakenBy !== undefined && role.overtakenBy.base > last.index)
     return `the log of ${role.overtakenBy.node} begins after the logs of its sync set end`
-  if (!provesStale(state, logged)) return null
-  return `the logs of its sync set end at block ${logged}, but a copy has block ${tipHeight(state)}`
+  if (!provesStale(state, reach)) return null
+  return `the logs of its sync set end at block ${reach}, but a copy has block ${tipHeight(state)}`
 }
 
 /**

@@ -20,12 +20,12 @@ export type Restart =
   | { readonly kind: 'copying'; readonly token: Token }
   /** It reads the logs of its required set. */
   | ({ readonly kind: 'reading' } & Returning)
-  /** It compares its log with the acts that the other clusters have seen. `logged`: the last decided height in those logs. */
-  | ({ readonly kind: 'checking'; readonly logged: number; readonly witnesses: ActAnswers } & Returning)
+  /** It compares its log with the acts that the other clusters have seen. `reach`: that of those logs. */
+  | ({ readonly kind: 'checking'; readonly reach: number; readonly witnesses: ActAnswers } & Returning)
   /** They report no acts at the heights that they have decided, up to `height`. So it executes those first. */
   | ({
       readonly kind: 'executing'
-      readonly logged: number
+      readonly reach: number
       readonly isWitnessed: boolean
       readonly height: Height
       readonly answered: ActAnswers['answered']

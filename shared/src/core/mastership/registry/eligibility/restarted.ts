@@ -33,20 +33,13 @@ export function restartRefusal(
   const heir = heirs(registry, hearing, context).find((node) => {
     return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
   })
-  const waits = (why: string) =>
-    refusal(codeFor(hearing, claim), `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
+  const waits = (why: string) => refusal('NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
   if (isOvertaken(registry, hearing, claim, context)) return waits('its log has grown since this claim')
   // A current master has read the log of each heir, so none has what it lacks.
   if (heir !== undefined && claim.restarted === true) return waits(`${heir} can take over without a recovery`)
   const needsWord = policy.recovery === 'operator' || (claim.signs === true && claim.fences !== true)
   if (fenced !== null || dataLoss?.node === claim.node || !needsWord) return null
   return waits('waits for the rest of the sync set, or for an operator to confirm that those hosts are fenced')
-}
-
-/** The code with which a claimant is told that it may not become master now. Without STALE, a master would go on under the epoch on its disk. */
-export function codeFor(hearing: Hearing, claim: Claim): 'STALE' | 'NOT_ELECTABLE' {
-  const isStale = claim.evidence.kind === 'own' && logIsShort(hearing, claim.node)
-  return isStale ? 'STALE' : 'NOT_ELECTABLE'
 }
 
 /** EL6: a log grows while a claim is on its way, and a report can arrive first. Then the claim is short, but the node has lost nothing. */

@@ -4,14 +4,14 @@ import { compareTokens, type Epoch, type NodeId, sameToken } from '../../../../b
 import { LIMITS } from '../../../../base/limits.ts'
 import type { Claim, Resignation } from '../../../../formats/statements/types.ts'
 import { isUnanswered } from '../eligibility/asking.ts'
-import { electionRefusal, hasWholeLog, logRefusal, refusal } from '../eligibility/electable.ts'
+import { electionRefusal, hasWholeLog, logIsShort, logRefusal, refusal } from '../eligibility/electable.ts'
 import { unconfirmedRefusal } from '../eligibility/freeze.ts'
 import { graceRefusal, masterSessionHasClosed, silenceRefusal } from '../eligibility/hearing.ts'
 import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
 import { permissionsInForce } from '../eligibility/permissions.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
-import { codeFor, needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
+import { needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import { settlingRefusal } from '../planner/limits.ts'
 import { judgeMove } from '../planner/unfit-master.ts'
@@ -26,6 +26,20 @@ export type ClaimVerdict =
   | { readonly kind: 'refuse'; readonly refusal: Refusal }
 
 export function judgeClaim(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  claim: Claim,
+  resignation: Resignation | null,
+  context: RegistryContext,
+): ClaimVerdict {
+  const verdict = judge(registry, hearing, claim, resignation, context)
+  if (verdict.kind !== 'refuse' || verdict.refusal.code !== 'NOT_ELECTABLE') return verdict
+  // RG2: without STALE, a master would go on under the epoch on its disk.
+  const isStale = claim.evidence.kind === 'own' && logIsShort(hearing, claim.node)
+  return isStale ? refuse({ ...verdict.refusal, code: 'STALE' }) : verdict
+}
+
+function judge(
   registry: FoundedRegistry,
   hearing: Hearing,
   claim: Claim,
@@ -47,10 +61,8 @@ export function judgeClaim(
     barsAgainst(registry, hearing, claim, context),
   )
   // A barred master may continue when no standby takes over (RG9). After this time, a dead standby no longer blocks it.
-  if (barred !== null) {
-    const code = barred.code === 'NOT_ELECTABLE' ? codeFor(hearing, claim) : barred.code
-    return refuse(isClaimOfMaster(registry, claim) ? { ...barred, code, retryAfterMs: LIMITS.standbySilentMs } : barred)
-  }
+  if (barred !== null)
+    return refuse(isClaimOfMaster(registry, claim) ? { ...barred, retryAfterMs: LIMITS.standbySilentMs } : barred)
   const { dataLoss } = permissionsInForce(registry, hearing, context)
   const judged = override(dataLoss, claim, judgeCase(registry, hearing, claim, resignation, context))
   if ('code' in judged) return refuse(judged)
