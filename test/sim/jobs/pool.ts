@@ -44,7 +44,11 @@ export class Pool {
   }
 
   #start(): ChildProcess {
-    const child = fork(this.#path, [], { execArgv: ['--enable-source-maps'], serialization: 'advanced' })
+    // The core makes many short-lived objects, so a larger young generation saves time.
+    const child = fork(this.#path, [], {
+      execArgv: ['--enable-source-maps', '--min-semi-space-size=32'],
+      serialization: 'advanced',
+    })
     this.#all.add(child)
     return child
   }
