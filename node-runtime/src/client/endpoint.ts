@@ -227,14 +227,11 @@ export class Endpoint {
 
   async #probe(): Promise<'well' | 'cut-off'> {
     if (this.#prober === null) throw this.#unreachable('it takes no probes')
-    this.#places.makeWayForProbe(this.silence)
-    const { status, text } = await this.#exchange(this.#prober, { method: 'GET', path: PROBE_PATH }).catch(
-      (error: unknown) => {
-        // API38: this says nothing against the node.
-        if (isTurnedAway(error)) return { status: 200, text: '' }
-        throw error
-      },
-    )
+    const { status, text } = await this.#probeThrough(this.#prober).catch((error: unknown) => {
+      // API38: this says nothing against the node.
+      if (isTurnedAway(error)) return { status: 200, text: '' }
+      throw error
+    })
     const said = jsonIn(text) as { readonly cutOff?: unknown } | null
     const isProxyWithoutNode = said === null && status >= 500
     return isProxyWithoutNode || said?.cutOff === true ? 'cut-off' : 'well'
@@ -245,10 +242,15 @@ export class Endpoint {
     if (this.#places.areShared && performance.now() < this.#probeAnewAt) return
     this.#probeAnewAt = performance.now() + CONNECT_MS
     const connection = this.#single()
-    const signal = this.#places.signalOfSecondProbe(this.silence)
-    await this.#exchange(connection, { method: 'GET', path: PROBE_PATH, signal }, CONNECT_MS).catch(() => undefined)
+    await this.#probeThrough(connection, CONNECT_MS).catch(() => undefined)
     this.#singles?.delete(connection)
     await connection.close()
+  }
+
+  #probeThrough(through: Connections, withinMs?: number) {
+    return this.#places.probing((signal) =>
+      this.#exchange(through, { method: 'GET', path: PROBE_PATH, signal }, withinMs),
+    )
   }
 
   async #send(request: EndpointRequest, withinMs: number, taker: Taker): Promise<unknown> {

@@ -9,13 +9,16 @@ export interface Taker {
   evict?: () => void
 }
 
+/** The connections that the platform has beyond the places. */
+const SPARE = 2
+
 export class Places {
   readonly #count: number
   readonly #holders = new Set<Taker>()
   /** By node, oldest first. */
   readonly #waiting = new Map<SilenceWatch, Map<Taker, () => void>>()
-
-  readonly #secondProbes = new Map<SilenceWatch, AbortController>()
+  /** Oldest first. */
+  readonly #probes = new Set<AbortController>()
 
   /** By all nodes. */
   readonly areShared: boolean
@@ -65,16 +68,19 @@ export class Places {
     granted()
   }
 
-  /** A node can have a second probe on a new connection, which may be the last one of the platform. */
-  signalOfSecondProbe(node: SilenceWatch): AbortSignal {
-    const probe = new AbortController()
-    this.#secondProbes.set(node, probe)
-    return probe.signal
-  }
-
-  /** Frees a connection for the probe of this node. Otherwise it would count as silent too, and no request would give way to it. */
-  makeWayForProbe(node: SilenceWatch): void {
-    for (const [other, probe] of this.#secondProbes) if (other !== node) probe.abort()
+  /**
+   * A probe has no place. If it would find no connection, it ends the oldest probe. Otherwise a healthy node would count as silent too, and no request
+   * would give way to it.
+   */
+  async probing<Answer>(probe: (signal: AbortSignal) => Promise<Answer>): Promise<Answer> {
+    for (const oldest of this.areShared ? this.#probes : []) {
+      if (this.#holders.size + this.#probes.size < this.#count + SPARE) break
+      this.#probes.delete(oldest)
+      oldest.abort()
+    }
+    const own = new AbortController()
+    this.#probes.add(own)
+    return probe(own.signal).finally(() => this.#probes.delete(own))
   }
 
   #best() {

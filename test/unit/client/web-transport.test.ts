@@ -70,7 +70,7 @@ function platform() {
     const client = newClient()
     return client.status().then(({ node }) => client.close().then(() => node))
   }
-  return Object.assign(state, { newClient, nodeOfNewClient })
+  return Object.assign(state, { open, newClient, nodeOfNewClient })
 }
 
 const times = <Value>(count: number, make: () => Value) => Array.from({ length: count }, make)
@@ -107,6 +107,15 @@ test('[API37] questions to a frozen standby do not starve a write', async () => 
   await expect
     .poll(() => web.asked.filter((path) => path === '/n3/master').length, { timeout: 10_000 })
     .toBeGreaterThanOrEqual(2)
+  expect(await client.submit(BYTES, { signal: AbortSignal.timeout(15_000) })).toMatchObject({ node: 'n1' })
+})
+
+test('[API37] two frozen nodes do not starve a write', async () => {
+  const web = platform()
+  const client = web.newClient()
+  web.frozen.add('n2').add('n3')
+  for (const state of times(2, () => client.transactionState(HASH_A))) state.catch(() => undefined)
+  await expect.poll(() => web.open.size, { timeout: 10_000 }).toBe(CONNECTIONS)
   expect(await client.submit(BYTES, { signal: AbortSignal.timeout(15_000) })).toMatchObject({ node: 'n1' })
 })
 
