@@ -93,6 +93,74 @@ export const STALE_SCENES = {
       play.demandVote('RG2 the member votes again without an operator')
     },
   },
+  unexecutedArchive: {
+    title:
+      '[RC3, RT11] a successor needs an operator if the changed log that it gets has a fetched block that is not executed',
+    network: [1, 2],
+    spec: { loadEveryMs: 1e9, sliceMs: 0.1 },
+    play(play) {
+      const { world, hosts, master, standby } = play
+      const putBack = snapshot(play, hosts)
+      const { tip } = standby.disk
+      world.submit(master.node, 'archived')
+      play.demand('the standby has one more block', () => standby.disk.tip === tip + 1)
+      master.archive = Object.assign(standby.disk.copy(), { entries: [] })
+      play.demandVote('a block that no archive has')
+      putBack()
+      play.deciding.stop()
+      world.cut(master.node, standby.node)
+      play.start()
+      playLaterBlocks(world, master)
+      loseRegistry(play)
+      const since = world.now
+      world.run(20_000, () => master.state.log.decided.size > 0 || master.disk.tip > tip)
+      const { index, hash } = master.state.guard.last
+      world.run(100, () => master.hasDurably(index, hash))
+      play.kill([master])
+      play.demand('the block is logged, and not executed', () => master.disk.tip === tip, 0)
+      master.archive = null
+      master.slowness = { ...master.slowness, sliceMs: 1_000 }
+      operate(play, { act: 'fence', nodes: [master.node] })
+      world.mend(master.node, standby.node)
+      play.demand('the other node recovers', () => isLeading(standby.state))
+      play.start()
+      play.forbid('RC3 stale logs end no recovery', 10_000, () => play.registry.recovery === null)
+      master.slowness = { ...master.slowness, sliceMs: 0 }
+      demandOperator(play, since)
+    },
+  },
+  markAmidFetched: {
+    title:
+      '[RG2, RC4] the only member restarts without an operator after a recovery that has read a log amid fetched blocks',
+    network: [1, 2],
+    spec: { loadEveryMs: 1e9, sliceMs: 0.1 },
+    play(play) {
+      const { world, hosts, master, standby } = play
+      const putBack = snapshot(play, hosts)
+      for (let blocks = 0; blocks < 8; blocks++) play.demandVote('the chain runs')
+      play.run(1_000)
+      master.archive = Object.assign(standby.disk.copy(), { entries: [] })
+      putBack()
+      world.cut(master.node, standby.node)
+      master.slowness = { ...master.slowness, sliceMs: 200 }
+      play.start()
+      playLaterBlocks(world, master)
+      play.demand(
+        'the recovering master has the archive',
+        () => isLeading(master.state) && master.state.log.decided.size > 0,
+      )
+      world.mend(master.node, standby.node)
+      play.demand('both nodes have the blocks', () => hosts.every(({ disk }) => disk.tip === master.archive!.tip))
+      master.slowness = { ...master.slowness, sliceMs: 0 }
+      for (let steps = 0; steps < 3 && !play.run(8_000, () => play.isWhole()); steps++) followAdvice(play)
+      play.demand('the cluster is whole', () => play.isWhole())
+      play.run(2_000)
+      play.kill()
+      play.start()
+      play.forbid('RG2 the master keeps its log', 5_000, () => hasRaised(master, 'log-outdated'))
+      play.demandVote('the member votes again')
+    },
+  },
   staleRecords: {
     title: '[RG2, WL4] a master waits for an operator, and keeps its records, if the arbiter knows a longer log',
     network: [2, 2],
