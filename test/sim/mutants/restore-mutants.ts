@@ -383,6 +383,17 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'false &&',
   ]),
   defect(
+    'offered-blocks-ignored',
+    'a fetched block in a changed log shows no stale log',
+    sceneSpec('unexecutedArchive'),
+    [TRANSFER, ', end?.decided', ''],
+  ),
+  defect('mark-drops-decisions', 'a mark lowers the reach of a log below its decisions', sceneSpec('markAmidFetched'), [
+    'node/log/reach.ts',
+    '{ ...marked, height: marked.decided }',
+    '{ height: content.height, decided: content.height }',
+  ]),
+  defect(
     'stale-log-counts',
     'a recovery counts a log that an archive has overtaken',
     sceneSpec('archiveInRecovery'),
@@ -398,7 +409,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'restart-ends-doubt',
     'a recovering master forgets at a restart that its logs are stale',
     sceneSpec('archiveThenRestart'),
-    ['node/open.ts', 'reach: reached!', 'reach: tip'],
+    ['node/open.ts', 'reach: reached!.height', 'reach: tip'],
   ),
   defect(
     'marks-not-read',
@@ -462,7 +473,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'stale-marks-count',
     'a successor counts a marked log that an archive has overtaken',
     sceneSpec('archiveThenSuccessor'),
-    off(TRANSFER, 'provesStale(step.state, reach)'),
+    off(TRANSFER, 'provesStale(step.state, reach, end?.decided)'),
     off(TRANSFER, 'provesStale(step.state, origin.reach)'),
   ),
   defect('second-founder-asks-nobody', 'a successor without a block asks no member', sceneSpec('foundedAgain'), [

@@ -25,7 +25,10 @@ export interface Scene {
   readonly title: string
   readonly network: readonly [clusters: number, nodes: number]
   /** Replaces fields of `sceneSpec`. */
-  readonly spec?: Pick<Partial<RunSpec>, 'durability' | 'loadEveryMs' | 'logHeightsKept' | 'records' | 'crossingMs'>
+  readonly spec?: Pick<
+    Partial<RunSpec>,
+    'durability' | 'loadEveryMs' | 'logHeightsKept' | 'sliceMs' | 'records' | 'crossingMs'
+  >
   readonly play: (play: Play) => void
 }
 

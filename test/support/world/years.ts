@@ -21,7 +21,7 @@ const ITEMS_MAX = 64
 const WINDOWS: Readonly<Record<string, number>> = {
   'audit.reports[]': LIMITS.auditHeights,
   'node.log.executedAt': 2 * LIMITS.logHeightsKept,
-  'node.log.reach': 2 * LIMITS.logHeightsKept,
+  'node.log.reach': 4 * LIMITS.logHeightsKept,
 }
 
 export class Years {

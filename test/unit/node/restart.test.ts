@@ -55,8 +55,8 @@ test('[RG2] each input leads each phase only to the phase in the table', () => {
     attaching: { kind: 'attaching' },
     copying: { kind: 'copying', token },
     reading: { kind: 'reading', toldAt },
-    checking: { kind: 'checking', logged: 0, witnesses: noWitnesses(toldAt), toldAt },
-    executing: { kind: 'executing', logged: 0, isWitnessed: true, height: 0 as Height, answered: new Set(), toldAt },
+    checking: { kind: 'checking', reach: 0, witnesses: noWitnesses(toldAt), toldAt },
+    executing: { kind: 'executing', reach: 0, isWitnessed: true, height: 0 as Height, answered: new Set(), toldAt },
     current: { kind: 'current' },
   }
   const inputs: readonly RestartInput[] = [

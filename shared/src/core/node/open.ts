@@ -20,7 +20,7 @@ import { leaveOnDisk } from './log/on-disk.ts'
 import { reachAfter } from './log/reach.ts'
 import { afterEntry } from './log/records/series.ts'
 import { NO_RECORDS } from './log/records/types.ts'
-import { BLANK_LOG, type DecidedHeight, type LoggedSignature, type ReachStep, type TransferMark } from './log/types.ts'
+import { BLANK_LOG, type DecidedHeight, type LoggedSignature, type Reach, type TransferMark } from './log/types.ts'
 import { BLANK_PEERS } from './peers/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
 import { blankResults } from './results/types.ts'
@@ -42,7 +42,7 @@ export function openNode(
   let loaded: ReturnType<typeof leaveOnDisk> = { acts: [], bodies: new Map(), decided: new Map(), onDisk: null }
   let loadedBytes = 0
   const executedAt: { height: DecidedHeight['certificate']['height']; index: LogIndex }[] = []
-  const reach: ReachStep[] = []
+  const reach: (Reach & { index: LogIndex })[] = []
   const unverified = new Map<Jws, Credential>()
   const transferMarks: TransferMark[] = []
   const tokenHeights = new Map<Jws, Height>()
@@ -54,9 +54,9 @@ export function openNode(
     ends = extend(ends, entry)
     const content = decodeContent(entry.kind, entry.body)
     if (!content.ok) throw damagedEntry(entry.index, content.why)
-    const before = reach.at(-1)?.height ?? null
+    const before = reach.at(-1) ?? null
     const reached = reachAfter(before, content.value)
-    if (reached !== null && reached !== before) reach.push({ height: reached, index: entry.index })
+    if (reached !== null && reached !== before) reach.push({ ...reached, index: entry.index })
     switch (content.value.kind) {
       case 'vote':
       case 'proposal':
@@ -96,7 +96,7 @@ export function openNode(
       }
       case 'legacy': {
         const { kind: _, ...mark } = content.value
-        transferMarks.push({ ...mark, index: entry.index, token: entry.token, reach: reached! })
+        transferMarks.push({ ...mark, index: entry.index, token: entry.token, reach: reached!.height })
         break
       }
       case 'signature':

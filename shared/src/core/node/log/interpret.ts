@@ -25,10 +25,9 @@ export function interpret(
   from: 'own' | 'master',
 ): void {
   const tip = tipHeight(step.state)
-  const before = step.state.log.reach.at(-1)?.height ?? null
+  const before = step.state.log.reach.at(-1) ?? null
   const reached = reachAfter(before, content)
-  if (reached !== null && reached !== before)
-    setLog(step, { reach: [...step.state.log.reach, { height: reached, index }] })
+  if (reached !== null && reached !== before) setLog(step, { reach: [...step.state.log.reach, { ...reached, index }] })
   switch (content.kind) {
     case 'barrier':
       return
@@ -78,7 +77,7 @@ export function interpret(
       const { kind: _, ...mark } = content
       // Compacted marks are dropped: their acts belong to decided heights.
       const transferMarks = step.state.log.transferMarks.filter((known) => known.index > step.state.guard.base.index)
-      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token, reach: reached! }] })
+      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token, reach: reached!.height }] })
       return
     }
     case 'signature':

@@ -3,20 +3,31 @@
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import type { NodeState } from '../state.ts'
+import type { Reach } from './types.ts'
 
-/** The reach of a log with one more entry. Null: a log that begins at a later base has shown no height yet. */
-export function reachAfter(reach: number | null, content: EntryContent): number | null {
-  // A transferred log replaces the precommits before it.
-  if (content.kind === 'legacy' && content.part === 'begin') return content.height
-  const height = heightShown(content)
-  return height === null ? reach : Math.max(reach ?? 0, height)
-}
+export const NO_REACH: Reach = { height: 0, decided: 0 }
 
-function heightShown(content: EntryContent): number | null {
-  if (content.kind === 'legacy') return content.height
-  if (content.kind === 'vote') return content.type === 'precommit' && content.block !== null ? content.height : null
-  const certificate = content.kind === 'decided' ? decodeCertificate(content.certificate) : null
-  return certificate?.ok ? certificate.value.height : null
+/** The reach of a log with one more entry; the same object if that entry shows no height. Null: the log has shown none since its base. */
+export function reachAfter(reach: Reach | null, content: EntryContent): Reach | null {
+  const { height, decided } = reach ?? NO_REACH
+  const atLeast = (shown: number) => ({ height: Math.max(height, shown), decided: Math.max(decided, shown) })
+  switch (content.kind) {
+    case 'vote':
+      return content.type === 'precommit' && content.block !== null
+        ? { height: Math.max(height, content.height), decided }
+        : reach
+    case 'decided': {
+      const certificate = decodeCertificate(content.certificate)
+      return certificate.ok ? atLeast(certificate.value.height) : reach
+    }
+    case 'legacy': {
+      // A transferred log replaces the precommits before it.
+      const marked = atLeast(content.height)
+      return content.part === 'begin' ? { ...marked, height: marked.decided } : marked
+    }
+    default:
+      return reach
+  }
 }
 
 /** A log that shows no height after its base is taken to reach the tip. */

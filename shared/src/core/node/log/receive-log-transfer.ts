@@ -18,7 +18,7 @@ import { expectTransfer, noteStaleLog, releaseSender, restartTransfers } from '.
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken, lowersHeight } from './interpret.ts'
 import { logBody, logDecided } from './log-entries.ts'
-import { reachAfter } from './reach.ts'
+import { NO_REACH, reachAfter } from './reach.ts'
 import { adoptCopy, copyRecords, NOTHING_COPIED } from './records/copying.ts'
 import { writeEntry } from './run-guard.ts'
 import type { IncomingTransfer } from './types.ts'
@@ -73,7 +73,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   const { recovery } = step.state
   if (recovery === null) return
   const before: IncomingTransfer | undefined = message.first
-    ? { end: message.after, contents: [], records: NOTHING_COPIED, reach: message.after.index === 0 ? 0 : null }
+    ? { end: message.after, contents: [], records: NOTHING_COPIED, reach: message.after.index === 0 ? NO_REACH : null }
     : recovery.incoming.get(from)
   if (before === undefined || before.end.hash !== message.after.hash) return
   const incoming = extended(step, before, message)
@@ -90,7 +90,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   // Compaction may now remove the drafts of other senders.
   if (adoptCopy(step, incoming.records)) restartTransfers(step)
   const counts = marked(clean).includes(from) && isWhole(message, clean)
-  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.reach ?? Infinity)
+  const isBehind = clean.syncSet.includes(from) && provesStale(step.state, incoming.reach?.height ?? Infinity)
   const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort) {
@@ -102,11 +102,11 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
 }
 
 /** A log that has changed in this recovery no longer counts itself. But it has the acts of each log that an earlier master has marked in it as read. */
-function readMarked(step: CurrentStep, { marks = [], contents }: IncomingTransfer, clean: LastClean): void {
+function readMarked(step: CurrentStep, { marks = [], contents, reach: end }: IncomingTransfer, clean: LastClean): void {
   for (const { from, height, reach } of endMarks(marks, clean)) {
     // That master has taken only the acts above its own tip.
     if (height > tipHeight(step.state)) continue
-    if (clean.syncSet.includes(from) && provesStale(step.state, reach)) continue
+    if (clean.syncSet.includes(from) && provesStale(step.state, reach, end?.decided)) continue
     const binding = bindingContents(step.state)
     const agrees = covers(step.state, contents, binding) || covers(step.state, binding, contents)
     if (agrees && missingLogs(step.state).includes(from)) readLog(step, from, contents, clean)
@@ -127,7 +127,7 @@ function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogT
     if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
     reach = reachAfter(reach, content.value)
     if (content.value.kind === 'legacy')
-      marks.push({ ...content.value, index: entry.index, token: entry.token, reach: reach! })
+      marks.push({ ...content.value, index: entry.index, token: entry.token, reach: reach!.height })
     if (isOfUse(step, content.value)) contents.push(content.value)
     if (content.value.kind === 'records') records = copyRecords(step, records, entry.index, content.value)
   }

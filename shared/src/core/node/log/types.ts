@@ -24,10 +24,11 @@ export interface TransferMark {
   readonly token: Token
 }
 
-/** An entry that changes the reach of its log (`reach.ts`). */
-export interface ReachStep {
+/** How far a log shows the chain (`reach.ts`). */
+export interface Reach {
+  /** The highest height with a precommit or a decision. */
   readonly height: number
-  readonly index: LogIndex
+  readonly decided: number
 }
 
 export interface BackOff {
@@ -47,7 +48,7 @@ export interface LoggedSignature {
 
 /** What has arrived of one log: its end so far, and its entries above this master's tip. */
 export interface IncomingTransfer {
-  readonly reach: number | null
+  readonly reach: Reach | null
   readonly marks?: readonly TransferMark[]
   readonly end: LogPosition
   readonly contents: readonly EntryContent[]
@@ -146,8 +147,8 @@ export interface LogState {
   readonly onDisk: Span | null
   /** Log indices of executed heights, oldest first: what may be compacted (GU6). */
   readonly executedAt: readonly { readonly height: Height; readonly index: LogIndex }[]
-  /** In log order. */
-  readonly reach: readonly ReachStep[]
+  /** After each entry that shows a height, in log order. */
+  readonly reach: readonly (Reach & { readonly index: LogIndex })[]
   /** SG1: the newest held `signature` entry of the log, and those after it. */
   readonly signatures: readonly LoggedSignature[]
   readonly records: RecordsState

@@ -19,11 +19,12 @@ export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): bo
 /**
  * Each block of a sole voter is within the reach of its sync set. So logs that end earlier are stale, and no other member can tell whether the copy has
  * the last block. The same holds for the block that leaves a voter alone. The votes of a signer do not depend on these blocks (SG10).
+ * @param offered the highest block in a log that has arrived
  */
-export function provesStale(state: NodeState, reach: number): boolean {
+export function provesStale(state: NodeState, reach: number, offered = 0): boolean {
   const { config, log } = state
   const tip = tipHeight(state)
-  if (Math.max(tip, ...log.decided.keys()) <= reach || config.signs === true) return false
+  if (Math.max(tip, offered, ...log.decided.keys()) <= reach || config.signs === true) return false
   const isOwn = (cluster: ClusterId) => cluster === config.election.cluster
   return votersOf(state, tip).some(isOwn) && (votersOf(state, tip).every(isOwn) || votersNow(state).every(isOwn))
 }
