@@ -378,7 +378,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     ['node/recovery/binding-acts.ts', '<= reach ||', '<= reach + 1 ||'],
   ),
   defect('precommit-out-of-reach', 'a log that ends with a precommit counts as stale', sceneSpec('archivedPrecommit'), [
-    'node/log/reach.ts',
+    'node/recovery/reach.ts',
     "content.type === 'precommit' &&",
     'false &&',
   ]),
@@ -389,7 +389,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     [TRANSFER, ', end?.decided', ''],
   ),
   defect('mark-drops-decisions', 'a mark lowers the reach of a log below its decisions', sceneSpec('markAmidFetched'), [
-    'node/log/reach.ts',
+    'node/recovery/reach.ts',
     '{ ...marked, height: marked.decided }',
     '{ height: content.height, decided: content.height }',
   ]),

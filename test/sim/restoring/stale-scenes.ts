@@ -81,7 +81,12 @@ export const STALE_SCENES = {
       const hasPrecommit = ({ disk }: Host) =>
         [...actsIn(play.cluster, disk.entries)].some((act) => act.includes(` ${height}/0 precommit`))
       world.submit(master.node, 'archived')
-      play.demand('both disks have the precommit', () => hosts.every(hasPrecommit))
+      world.run(1_000, () => hosts.every(hasPrecommit))
+      play.demand(
+        'both logs end with the precommit',
+        () => hosts.every((host) => hasPrecommit(host) && host.disk.entries.at(-1)!.kind === 'vote'),
+        0,
+      )
       const copies = hosts.map(({ disk }) => disk.copy())
       play.demand('the standby has the block', () => standby.disk.tip === height)
       play.kill()

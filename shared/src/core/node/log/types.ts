@@ -24,7 +24,7 @@ export interface TransferMark {
   readonly token: Token
 }
 
-/** How far a log shows the chain (`reach.ts`). */
+/** How far a log shows the chain (`recovery/reach.ts`). */
 export interface Reach {
   /** The highest height with a precommit or a decision. */
   readonly height: number

@@ -2,8 +2,8 @@
 
 import type { EntryContent } from '../../../formats/log/entry-content.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
+import type { Reach } from '../log/types.ts'
 import type { NodeState } from '../state.ts'
-import type { Reach } from './types.ts'
 
 export const NO_REACH: Reach = { height: 0, decided: 0 }
 
