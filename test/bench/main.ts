@@ -48,7 +48,12 @@ const {
     'without-return': { type: 'boolean', default: false },
     'without-etcd': { type: 'boolean', default: false },
     against: { type: 'string' },
-    losses: { type: 'string', default: Object.keys(LOSSES).join(',') },
+    losses: {
+      type: 'string',
+      default: Object.keys(LOSSES)
+        .filter((name) => !LOSSES[name]!.lastsMs)
+        .join(','),
+    },
     'loss-nodes': { type: 'string', default: '2,3' },
     turns: { type: 'string', default: MEMBERS.join(',') },
     runs: { type: 'string', default: '20' },

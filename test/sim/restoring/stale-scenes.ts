@@ -74,27 +74,29 @@ export const STALE_SCENES = {
     network: [1, 2],
     spec: { loadEveryMs: 1e9 },
     play(play) {
-      const { world, hosts, master, standby } = play
+      const { world, master, standby } = play
       play.demandVote('the chain runs')
       play.run(300)
       const height = master.disk.tip + 1
-      const hasPrecommit = ({ disk }: Host) =>
-        [...actsIn(play.cluster, disk.entries)].some((act) => act.includes(` ${height}/0 precommit`))
       world.submit(master.node, 'archived')
-      world.run(1_000, () => hosts.every(hasPrecommit))
+      world.run(1_000, () => master.state.log.decided.has(height) || master.state.chain.tip.height === height)
+      play.kill([standby])
+      play.demand('the master has the block', () => master.disk.tip === height)
+      standby.archive = Object.assign(master.disk.copy(), { entries: [] })
+      play.kill([master])
       play.demand(
-        'both logs end with the precommit',
-        () => hosts.every((host) => hasPrecommit(host) && host.disk.entries.at(-1)!.kind === 'vote'),
+        'the log of the standby ends with the precommit',
+        () => standby.disk.entries.at(-1)!.kind === 'vote',
         0,
       )
-      const copies = hosts.map(({ disk }) => disk.copy())
-      play.demand('the standby has the block', () => standby.disk.tip === height)
-      play.kill()
-      for (const host of hosts) host.archive = Object.assign(standby.disk.copy(), { entries: [] })
-      for (const [at, host] of hosts.entries()) host.putBack(copies[at]!)
-      play.deciding.stop()
-      play.start()
-      for (const host of hosts) playLaterBlocks(world, host)
+      play.start([standby])
+      playLaterBlocks(world, standby)
+      play.demand('the standby has the block', () => standby.disk.tip === height, 10_000)
+      play.demand(
+        'RC3 the cluster falls back',
+        () => play.master === standby && play.registry.recovery === null,
+        70_000,
+      )
       play.demandVote('RG2 the member votes again without an operator')
     },
   },
