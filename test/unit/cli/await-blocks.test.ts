@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { parseHeights } from '../../../node-runtime/src/cli/give-up.ts'
 import { awaitBlocks } from '../../../node-runtime/src/cli/operate/await-blocks.ts'
 import type { Tip } from '../../../node-runtime/src/cli/operate/known-sources.ts'
-import { heirIn } from '../../../node-runtime/src/cli/operate/recovery-continue.ts'
+import { heirIn, listen } from '../../../node-runtime/src/cli/operate/recovery-continue.ts'
 
 const RECOVERING = { cluster: 'c1', master: 'c1-n1' }
 const tip = (node: string, height: number) => ({ cluster: node.slice(0, 2), node, height })
@@ -71,4 +71,26 @@ test('[RG6] a node without its log is chosen only if no other has one', () => {
   const members = ['c1-n1', 'c1-n2'].map((node) => ({ node, priority: 1, reportAgeMs: 0 }))
   const heir = (...short: string[]) => heirIn({ members, bars: [] } as never, members as never, [], short as never)
   expect([heir('c1-n1'), heir('c1-n1', 'c1-n2')]).toEqual(['c1-n2', 'c1-n1'])
+})
+
+/** An arbiter that answers each question from the next of these moments, and stays at the last one. */
+function arbiter(...moments: { master: string; epoch: number; masterHeardMs: number }[]) {
+  const next = () => (moments.length > 1 ? moments.shift() : moments[0])!
+  return {
+    status: async () => ({ state: { syncSet: [], ...next() }, heard: [] }),
+    explain: async () => ({ listenedMs: 60_000, ...next() }),
+  } as never
+}
+
+test('[RG6] a lost master does not count as running because its successor is heard', async () => {
+  const lost = { master: 'c1-n1', epoch: 1, masterHeardMs: 9_000 }
+  for (const before of [1, 2, 3, 4, 5]) {
+    const granted = arbiter(...Array(before).fill(lost), { master: 'c1-n3', epoch: 2, masterHeardMs: 0 })
+    expect(await listen(granted, 'c1')).toMatchObject({ alive: 'c1-n3', state: { epoch: 2 } })
+  }
+})
+
+test('[RG6] a master that has stopped just before the command does not count as running', async () => {
+  const after = (masterHeardMs: number) => ({ master: 'c1-n1', epoch: 1, masterHeardMs })
+  expect(await listen(arbiter(after(2_000), after(2_000), after(10_000)), 'c1')).toMatchObject({ alive: undefined })
 })

@@ -107,23 +107,27 @@ async function nextStep(client: AuthorityClient, cluster: string) {
   return { state, operation, alive, heir, inventory }
 }
 
-/** Waits until the arbiter hears a node of the sync set, or has listened in vain for `lostAfterMs`. One that has just started has heard nobody yet. */
-async function listen(client: AuthorityClient, cluster: string) {
-  const found = await lookUntil(LISTENS_WITHIN_MS, async () => {
+/**
+ * Waits until the arbiter hears a node of the sync set, or has listened in vain for `lostAfterMs`. One that has just started has heard nobody yet. A node that
+ * was heard before this wait may have stopped since.
+ */
+export async function listen(client: AuthorityClient, cluster: string) {
+  const found = await lookUntil(LISTENS_WITHIN_MS, async (waitedMs) => {
     const { state, heard } = await founded(client, cluster)
     // Asked second, so that a restart between the two questions shows.
     const { masterHeardMs, listenedMs, shortLogs = [], hasStaleMaster } = await client.explain(cluster)
-    // Another node may hear a master that does not reach the arbiter itself.
-    const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
-    const running = [
-      ...(isLed ? [state.master] : []),
-      ...state.syncSet.filter((node) => isHeard(heard, node, LIMITS.lostAfterMs)),
-    ]
-    // A restored node runs, but cannot lead with its incomplete log.
-    const alive = running.find((node) => !shortLogs.includes(node))
-    return alive !== undefined || listenedMs >= LIMITS.lostAfterMs
-      ? { state, heard, alive, shortLogs, hasStaleMaster }
-      : null
+    // After a grant in between, the two answers are about different masters.
+    if ((await founded(client, cluster)).state.epoch !== state.epoch) return null
+    const heardWithin = (ms: number) =>
+      [
+        // Another node may hear a master that does not reach the arbiter itself.
+        ...(masterHeardMs !== null && masterHeardMs < ms ? [state.master] : []),
+        ...state.syncSet.filter((node) => isHeard(heard, node, ms)),
+        // A restored node runs, but cannot lead with its incomplete log.
+      ].find((node) => !shortLogs.includes(node))
+    const alive = heardWithin(Math.min(waitedMs, LIMITS.lostAfterMs))
+    const isLost = listenedMs >= LIMITS.lostAfterMs && heardWithin(LIMITS.lostAfterMs) === undefined
+    return alive !== undefined || isLost ? { state, heard, alive, shortLogs, hasStaleMaster } : null
   })
   if (found !== null) return found
   const why = `the arbiter of ${cluster} starts again and again, so it cannot tell whether nodes are lost: nothing was done`
