@@ -43,6 +43,8 @@ export class SilenceWatch {
   readonly #calls = new Set<() => void>()
   #condition: Condition = 'well'
   #hasFailed = false
+  /** An earlier probe does not end the failure: a node that stutters answers probes, and the calls that it has lost. */
+  #mayBeBackAt = 0
   /** How often the node has begun to fail since its last success. */
   #failures = 0
   /** When the node last answered, or when the wait for it began. */
@@ -117,7 +119,7 @@ export class SilenceWatch {
     this.#fastestMs = Math.min(this.#fastestMs ?? ms, ms)
     this.#model = this
     this.#answeredProbes = 0
-    if (isSuccess) this.#failures = 0
+    if (isSuccess && !this.#hasFailed) this.#failures = 0
     this.#heard('well')
     if (!isFirst && this.#calls.size > 0) this.#measureWay()
   }
@@ -133,6 +135,7 @@ export class SilenceWatch {
     if (!this.#hasFailed) this.#failures += 1
     this.#hasFailed = true
     this.#memory.probedAt = performance.now()
+    this.#mayBeBackAt = this.#memory.probedAt + pauseAfter(this.#failures, PROBE_AGAIN)
   }
 
   /** Asks a node that is avoided whether it is back. No call goes there, so nothing else would tell. */
@@ -177,7 +180,7 @@ export class SilenceWatch {
       // Unless a call has become late since, the answer must neither end a failure nor delay the next probe.
       if (onlyMeasures && this.#condition === 'well') return
       this.#answeredProbes += 1
-      this.#hasFailed = false
+      if (sentAt >= this.#mayBeBackAt) this.#hasFailed = false
       this.#heard(condition)
     }
     void this.#probe()

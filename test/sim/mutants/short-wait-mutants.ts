@@ -64,7 +64,7 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     'late-master-not-doubted',
     'a follower waits for a silent master',
     DOUBT,
-    'isLate(state, own.node, now) || ',
+    'isUnheard(election, own.node, readUntil(election, now), ms) || ',
     '',
   ),
   shownIn(
@@ -82,6 +82,14 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     QUIET,
     'state.peers.detour !== null &&',
     'state.peers.detour !== null && step.context.now - state.election.peers.get(state.peers.detour.master)!.heardAt! >= 100 &&',
+  ),
+  shownIn(
+    'lastingStutter',
+    'patience-ends-detour',
+    'a standby that has grown patient no longer goes around its stuttering master',
+    DOUBT,
+    'usualMs / 2',
+    'usualMs',
   ),
   shownIn(
     'passBesideBlock',

@@ -106,6 +106,21 @@ export const SHORT_WAIT_SCENES = {
     play.demandVote('the master votes')
     play.forbid('FL10 no turn is passed after the detour', 500, () => isSkipped(play, other))
   }),
+  lastingStutter: scene(
+    '[FL9, EL10] a detour lasts while the master stutters, although its standby grows patient',
+    (play) => {
+      const { world, master, standby } = play
+      keepMaster(play)
+      for (let pauses = 0; pauses < 20; pauses++) {
+        world.freeze(master.node)
+        play.run(pauses < 3 ? 400 : 250)
+        world.thaw(master.node)
+        play.run(50)
+        play.demand('FL9 the detour lasts', () => standby.state.peers.detour !== null, 0)
+      }
+      play.demand('the detour ends with the stutter', () => standby.state.peers.detour === null, 4_000)
+    },
+  ),
   passBesideBlock: scene('[FL10, FL3] only the pass of a standby ends the wait for a block on its way', (play) => {
     const { world, master, standby } = play
     const other = world.host('c2-n1')

@@ -64,6 +64,24 @@ test('[API9] a probe that measures the way does not end the avoidance of a node 
   expect(watch.isAvoided).toBe(true)
 })
 
+test('[API34] a node that has lost against a copy stays avoided although it answers late, and longer each time', async () => {
+  const watch = new SilenceWatch(() => new Promise((resolve) => setTimeout(resolve, 100, 'well')), lan.suspectAfterMs)
+  watch.answered(50, true)
+  for (const pauseMs of [500, 1_000, 2_000]) {
+    const unwatch = watch.watch(() => {})
+    await vi.advanceTimersByTimeAsync(150)
+    watch.failed()
+    const failedAt = performance.now()
+    watch.answered(50, true)
+    unwatch()
+    while (watch.isAvoided) {
+      watch.askIfBack()
+      await vi.advanceTimersByTimeAsync(50)
+    }
+    expect(performance.now() - failedAt).toBeGreaterThanOrEqual(pauseMs)
+  }
+})
+
 test('[API9] a probe that measures the way does not lengthen the wait of the next call', async () => {
   const watch = measuring(true)
   await vi.advanceTimersByTimeAsync(1_000)

@@ -75,6 +75,8 @@ final class Node {
   private int failures;
   private long heardAt = now();
   private long probeDueAt = heardAt;
+  /** An earlier probe does not end a failure: a node that stutters answers probes. */
+  private long mayBeBackAt = heardAt;
   private long measureDueAt = heardAt;
   private long readyDueAt = heardAt;
   private long usualMs = UNKNOWN_MS;
@@ -208,7 +210,7 @@ final class Node {
 
   /** A call has failed in a way in which it may not fail at another node. A node that fails whenever it is back is probed less often. */
   synchronized void failed() {
-    if (!hasFailed) probeDueAt = now() + (PROBE_AGAIN_MS << Math.min(3, failures++));
+    if (!hasFailed) probeDueAt = mayBeBackAt = now() + (PROBE_AGAIN_MS << Math.min(3, failures++));
     hasFailed = true;
   }
 
@@ -273,7 +275,7 @@ final class Node {
 
   private synchronized void probed(long sentAt, Answer answer) {
     isProbing = false;
-    probeDueAt = now() + PROBE_AGAIN_MS;
+    probeDueAt = Math.max(mayBeBackAt, now() + PROBE_AGAIN_MS);
     isCutOff = false;
     try {
       if (answer != null) isCutOff = Boolean.TRUE.equals(Json.parse(answer.body).get("cutOff").plain());
@@ -281,7 +283,7 @@ final class Node {
     } catch (NotProvenException ofProxy) {
       isLost = answer.status >= 500;
     }
-    if (answer != null && answer.stale() == null) hasFailed = false;
+    if (answer != null && answer.stale() == null && sentAt >= mayBeBackAt) hasFailed = false;
   }
 
   /** Collects a body up to a limit. */
