@@ -1,6 +1,7 @@
 /** API37: how many requests may wait for an answer at once. On Node each node has its own places. On the web, all nodes share those of the platform. */
 
 import type { SilenceWatch } from './silence-watch.ts'
+import { sleep } from './waiting.ts'
 
 /** A request that wants a place, or has one. */
 export interface Taker {
@@ -11,14 +12,17 @@ export interface Taker {
 
 /** The connections that the platform has beyond the places. */
 const SPARE = 2
+/** A probe is ended only after this time, or the probes would end each other in a ring. */
+const PROBE_KEPT_MS = 1_000
+const LOOK_MS = 50
 
 export class Places {
   readonly #count: number
   readonly #holders = new Set<Taker>()
   /** By node, oldest first. */
   readonly #waiting = new Map<SilenceWatch, Map<Taker, () => void>>()
-  /** Oldest first. */
-  readonly #probes = new Set<AbortController>()
+  /** When each was sent, oldest first. */
+  readonly #probes = new Map<AbortController, number>()
 
   /** By all nodes. */
   readonly areShared: boolean
@@ -73,13 +77,13 @@ export class Places {
    * would give way to it.
    */
   async probing<Answer>(probe: (signal: AbortSignal) => Promise<Answer>): Promise<Answer> {
-    for (const oldest of this.areShared ? this.#probes : []) {
-      if (this.#holders.size + this.#probes.size < this.#count + SPARE) break
-      this.#probes.delete(oldest)
-      oldest.abort()
+    while (this.areShared && this.#holders.size + this.#probes.size >= this.#count + SPARE) {
+      const [oldest, sentAt] = this.#probes.entries().next().value!
+      if (performance.now() - sentAt < PROBE_KEPT_MS) await sleep(LOOK_MS)
+      else if (this.#probes.delete(oldest)) oldest.abort()
     }
     const own = new AbortController()
-    this.#probes.add(own)
+    this.#probes.set(own, performance.now())
     return probe(own.signal).finally(() => this.#probes.delete(own))
   }
 

@@ -1,7 +1,7 @@
 /** `baton recovery continue` (RG6, RC4): a cluster votes again with what it has, although no other cluster can vouch for that. */
 
 import { BatonError } from '@baton/shared/base/errors'
-import type { NodeId } from '@baton/shared/base/ids'
+import { type NodeId, sameToken } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import { reachable } from '@baton/shared/core/chain/retention/inventory'
 import { successors } from '@baton/shared/core/mastership/succession'
@@ -116,8 +116,8 @@ export async function listen(client: AuthorityClient, cluster: string) {
     const { state, heard } = await founded(client, cluster)
     // Asked second, so that a restart between the two questions shows.
     const { masterHeardMs, listenedMs, shortLogs = [], hasStaleMaster } = await client.explain(cluster)
-    // After a grant in between, the two answers are about different masters.
-    if ((await founded(client, cluster)).state.epoch !== state.epoch) return null
+    // After a grant or a restore in between, the two answers are about different masters.
+    if (!sameToken((await founded(client, cluster)).state, state)) return null
     const heardWithin = (ms: number) =>
       [
         // Another node may hear a master that does not reach the arbiter itself.

@@ -205,7 +205,7 @@ final class Node {
   }
 
   synchronized void served() {
-    failures = 0;
+    if (!hasFailed) failures = 0;
   }
 
   /** A call has failed in a way in which it may not fail at another node. A node that fails whenever it is back is probed less often. */
