@@ -54,3 +54,24 @@ test('[MJ1, RG11] a change that was given up is never told when another one take
   expect(nodes.known(B).version).toBe(nodes.known(A).version)
   expect(nodes.events.map(({ event, who }) => [event, who])).toEqual([['paused', A]])
 })
+
+test.each([
+  ['another node', C],
+  ['its own node', B],
+])(
+  '[MJ1, RG11] a change that was given up is told once when a change of %s has followed, and left it in force',
+  (_, node) => {
+    const nodes = unfinished(true)
+    giveUp(nodes)
+    nodes.cut(A)
+    nodes.ask(node, (request) => ({
+      kind: 'operator',
+      from: { channel: node, request },
+      by: node,
+      why: 'off',
+      action: { act: 'allow-data-loss', node },
+    }))
+    nodes.advance(1_000)
+    expect(told(nodes).toSorted()).toEqual(['data-loss-allowed', 'paused'])
+  },
+)

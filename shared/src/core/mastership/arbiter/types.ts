@@ -103,9 +103,15 @@ export type Proposal =
       /** The replies and events of the registry machine. They are released only when the value is decided. */
       readonly send: readonly RegistrySend[]
       readonly events: readonly RegistryEvent[]
-      /** False when the value is the one that the majority had. */
-      readonly isChange: boolean
+      /** The registry that the majority had. */
+      readonly before: Created | null
     })
+
+export interface Untold {
+  readonly before: Created | null
+  readonly registry: Created
+  readonly events: readonly RegistryEvent[]
+}
 
 /** Fixed when the cluster is created. */
 export interface ArbiterConfig {
@@ -140,7 +146,7 @@ export interface ArbiterState {
   readonly askedAt: Instant | null
   readonly proposal: Proposal | null
   /** The changes of rounds that this node has given up, oldest first. They may still be decided. */
-  readonly untold: readonly { readonly registry: Created; readonly events: readonly RegistryEvent[] }[]
+  readonly untold: readonly Untold[]
   readonly asks: readonly Ask[]
   /** Whether the session with the arbiter is up: this node may vote, and is linked to a majority including itself. */
   readonly up: boolean

@@ -5,8 +5,9 @@
 
 import { setState } from '../../../base/step.ts'
 import type { RegistryEvent } from '../registry/messages.ts'
+import type { Created } from '../registry/types.ts'
 import { type CurrentStep, passOn } from './current-step.ts'
-import type { RegisterValue } from './types.ts'
+import type { RegisterValue, Untold } from './types.ts'
 
 /** More rounds end in vain only while nothing is decided. Later values are based on the newest of them. */
 const KEPT_MAX = 8
@@ -14,9 +15,10 @@ const KEPT_MAX = 8
 /** Call it before the current round is given up. */
 export function keepUntold(step: CurrentStep): void {
   const { proposal, untold, decided } = step.state
-  if (proposal?.kind !== 'accepting' || !proposal.isChange) return
-  const { value, events } = proposal
-  setState(step, { untold: [...untold, { registry: value.registry, events }].slice(-KEPT_MAX) })
+  if (proposal?.kind !== 'accepting') return
+  const { value, events, before } = proposal
+  if (value.registry.version === before?.version) return
+  setState(step, { untold: [...untold, { before, registry: value.registry, events }].slice(-KEPT_MAX) })
   if (decided !== null) tellUntold(step, decided.value)
 }
 
@@ -26,10 +28,25 @@ export function untoldOf({ state }: CurrentStep, value: RegisterValue): readonly
 }
 
 export function tellUntold(step: CurrentStep, decided: RegisterValue): void {
-  const { untold } = step.state
+  const { untold, proposal } = step.state
   if (untold.length === 0) return
-  passOn(step, [], untoldOf(step, decided))
+  // The running round tells the events that it has taken over.
+  const taken = proposal?.kind === 'accepting' ? proposal.events : []
+  const events = new Set(untold.flatMap((change) => (isInForce(change, decided.registry) ? change.events : [])))
+  passOn(
+    step,
+    [],
+    [...events].filter((event) => !taken.includes(event)),
+  )
   setState(step, { untold: untold.filter(({ registry }) => registry.version > decided.registry.version) })
+}
+
+/** Another node may have decided a change together with its own next one. Then only the changed fields show it. */
+function isInForce({ before, registry }: Untold, decided: Created): boolean {
+  if (decided.version <= registry.version) return isSame(registry, decided)
+  const [old, now] = [fieldsOf(before ?? {}), fieldsOf(decided)]
+  const changed = [...fieldsOf(registry)].filter(([key, value]) => key !== 'version' && !isSame(value, old.get(key)))
+  return changed.length > 0 && changed.every(([key, value]) => isSame(value, now.get(key)))
 }
 
 /** A value that another node has sent back is a copy, without the fields that were undefined. */
