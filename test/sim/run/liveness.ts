@@ -141,12 +141,19 @@ export function logsSuffice(world: World, { cluster, state: { config } }: Host):
     syncSet,
     short = [],
     needsAll,
+    unheard = [],
   } = (world.authorities.get(cluster)!.state.registry as FoundedRegistry).recovery!.lastClean
   const keepers = world.watch.assumption.keepersOf(cluster)
   const isKept = (node: NodeId) => keepers.some((host) => host.node === node && host.alive)
   const { recovery, durability } = world.policies.newest(cluster).policy
   const maySignAlone = config.signs === true && durability !== 'required' && clustersOf(world).length > 1
-  const mayFallBack = recovery === 'automatic' && needsAll !== true && !maySignAlone && config.keepsRecords !== true
+  // Without another voter, only the control plane can show that a log is not stale.
+  const hasEvidence =
+    config.signs === true ||
+    votersOf(world)[0]!.some((voter) => voter !== cluster) ||
+    syncSet.some((node) => isKept(node) && !unheard.includes(node))
+  const isAllowed = recovery === 'automatic' && needsAll !== true && !maySignAlone && config.keepsRecords !== true
+  const mayFallBack = isAllowed && hasEvidence
   return syncSet.some(isKept) && (mayFallBack || [...syncSet, ...short].every(isKept))
 }
 

@@ -18,6 +18,7 @@ export class Heirs {
   /** Null: the node is in its sync set. */
   readonly #nodes = new Map<NodeId, Dropped | null>()
   #faultAt = Number.NEGATIVE_INFINITY
+  #stalledLinks = 0
 
   constructor(wreck: Wreck) {
     this.#wreck = wreck
@@ -31,6 +32,10 @@ export class Heirs {
   /** Call it just before a fault. */
   beforeFault(): void {
     this.look()
+    this.#noteFault()
+  }
+
+  #noteFault(): void {
     this.#faultAt = this.#wreck.world.now
     for (const [node, dropped] of this.#nodes) {
       if (dropped !== null && this.#faultAt - dropped.at < BEFORE_A_FAULT_MS) this.#nodes.delete(node)
@@ -39,6 +44,9 @@ export class Heirs {
 
   look(): void {
     const { world } = this.#wreck
+    // No node can know that a link passes only small frames before it has held up a large one.
+    if (world.stalledLinks > this.#stalledLinks) this.#noteFault()
+    this.#stalledLinks = world.stalledLinks
     for (const { node, cluster } of this.#wreck.hosts) {
       const { syncSet, master, recovery } = world.authorities.get(cluster)!.state.registry as FoundedRegistry
       const { height } = world.host(master).state.chain.tip

@@ -474,6 +474,10 @@ export class World {
   }
 
   /** The path loses larger frames. Like TCP, the link then stands behind the first one. */
+  get stalledLinks(): number {
+    return this.#links.stalled.size
+  }
+
   passSmallFrames(a: string, b: string, bytes: number): void {
     this.#links.passSmallFrames(this.host(a), this.host(b), { bytes, silenceMs: linkSilenceMs(this.genesis) })
   }
