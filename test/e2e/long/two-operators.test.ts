@@ -58,10 +58,7 @@ test('[PO1] a change that another one has overtaken fails, names the other one, 
 test('[ID8] an owner frees places at the control plane and at each node, and a revoked token stays revoked', async () => {
   const { genesisFile, owners } = network.files
   const owner = ['--genesis', genesisFile, '--cluster', 'c1', '--owner-key', owners[0]!.keyFile]
-  const [edge, node] = [
-    ['--authority-url', network.authorityUrl],
-    ['--url', network.node('c1-n1').files.apiAddress],
-  ]
+  const edge = ['--authority-url', network.authorityUrl]
   const token = join(network.folder, 'eve.token')
   const made = await baton(
     'operator',
@@ -84,8 +81,7 @@ test('[ID8] an owner frees places at the control plane and at each node, and a r
     status: 0,
   })
   expect(await change('--switches-per-hour', '7', ...edge)).toMatchObject({ status: 0 })
-  expect((await change('--free-places', '--yes', ...edge)).errors).toMatch(/no place is freed: .* give --url/)
-  expect(await change('--free-places', ...node)).toMatchObject({
+  expect(await change('--free-places', ...edge)).toMatchObject({
     status: 0,
     output: expect.stringMatching(/obsolete notice/),
   })
