@@ -143,30 +143,33 @@ test('[RC3] if two clusters restart without their standbys, the chain stalls unt
   }
 })
 
+/** A receipt does not show that a member votes, because its master also answers from the certificates of the others. */
+async function votersOfNextBlock(): Promise<readonly string[]> {
+  const height = await acknowledgedHeight(network, nodesOf('c2'))
+  const { votes } = (await network.client(nodesOf('c2')).block(height)) as { votes: { cluster: string }[] }
+  return votes.map(({ cluster }) => cluster).sort()
+}
+
 test.each([
   ['standby', 'the ordinary node'],
   ['master', 'the control plane'],
 ] as const)(
   '[RG2] a %s that restarts without the control plane, while an ordinary node is dead, stalls its cluster until %s is back',
   async (role, back) => {
-    const { master, ordinary, [role]: restarted } = roles.c1
+    const { ordinary, [role]: restarted } = roles.c1
     await network.killAuthority()
     await kill([...ordinary, restarted])
     network.start(restarted)
     await expect
       .poll(async () => (await network.status(restarted))?.peers.connected, SOON)
       .toBe(network.nodes.length - 2)
-    let acknowledged = false
-    const write = acknowledgedHeight(network, [master]).then(() => {
-      acknowledged = true
-    })
     const others = await SteadyLoad.start(network, { perSecond: 5, nodes: nodesOf('c2') })
     await others.more(15).finally(() => others.stop())
-    expect(acknowledged).toBe(false)
+    expect(await votersOfNextBlock()).toEqual(['c2', 'c3', 'c4'])
     await expect.poll(() => alertsOf(restarted)).toContain(role === 'master' ? 'returning' : 'restarted')
     if (back === 'the ordinary node') startAll()
     else await network.startAuthority()
-    await write
+    await expect.poll(votersOfNextBlock, SOON).toContain('c1')
     if (back === 'the ordinary node') await network.startAuthority()
   },
 )

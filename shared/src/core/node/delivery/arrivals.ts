@@ -18,14 +18,16 @@ import type { Arrivals, Awaited } from './types.ts'
 /** A fast chain is only sampled. */
 const TIME_EVERY_MS = 100
 /** The figure is the mean of the last waits without the longest, so that a lost packet or one stall does not show. */
-const WAITS = { kept: 16, leftOut: 2 }
+const WAITS = { kept: 16, leftOut: 2, leftOutByOnlyWitness: 4 }
 /** A wait stands out if it is so many times that for the quickest member, the lateness of this process, and the best line to that member. */
 const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20, ofLine: 3 }
 
 /** This master has sent a vote. */
-export function timeVotes(step: CurrentStep, { height, round, type }: Vote): void {
+export function timeVotes(step: CurrentStep, { height, round, type, block }: Vote): void {
   const { consensus, delivery, peers } = step.state
   const { now } = step.context
+  // FL10: the precommit follows at once, and is timed instead. A late member sends this prevote right behind the vote that has ended the last height.
+  if (type === 'prevote' && round === 0 && block === null) return
   if (now - delivery.timedAt < TIME_EVERY_MS || consensus.kind !== 'running' || consensus.height !== height) return
   const awaited = {
     height,
@@ -103,13 +105,15 @@ function ended(
 }
 
 /** A proposer can send its block late to one member, whose vote is then truly late. So the turns of as many others as may lie are left out. */
-function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], liars: number): readonly number[] {
+function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], voters: number): readonly number[] {
+  const liars = faultsTolerated(voters)
   const turns = Map.groupBy(waits, (wait) => wait.opener)
   const total = (of: ClusterId) => sum(turns.get(of)!.map(({ ms }) => ms))
   const others = [...turns.keys()].filter((one) => one !== cluster)
   const suspects = others.sort((a, b) => total(b) - total(a)).slice(0, liars)
   const counted = waits.flatMap(({ ms, opener }) => (suspects.includes(opener) ? [] : ms))
-  return counted.sort((a, b) => b - a).slice(WAITS.leftOut)
+  // Of two members, one alone is believed, so no second witness corrects a run of lost packets.
+  return counted.sort((a, b) => b - a).slice(voters === 2 ? WAITS.leftOutByOnlyWitness : WAITS.leftOut)
 }
 
 function sum(figures: readonly number[]): number {
@@ -181,7 +185,7 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFresh }: Arrivals, now: Instant) {
   const { consensus, delivery } = state
   const liars = faultsTolerated(votersNow(state).length)
-  const counted = countedWaits(cluster, waits, liars)
+  const counted = countedWaits(cluster, waits, votersNow(state).length)
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since
