@@ -1,4 +1,5 @@
 /** What restarts with intact disks cost, in one network whose last cluster is its own arbiter. No case needs an operator. */
+import type { CommitCertificate } from '@baton/shared/core/chain/types'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
@@ -146,8 +147,8 @@ test('[RC3] if two clusters restart without their standbys, the chain stalls unt
 /** A receipt does not show that a member votes, because its master also answers from the certificates of the others. */
 async function votersOfNextBlock(): Promise<readonly string[]> {
   const height = await acknowledgedHeight(network, nodesOf('c2'))
-  const { votes } = (await network.client(nodesOf('c2')).block(height)) as { votes: { cluster: string }[] }
-  return votes.map(({ cluster }) => cluster).sort()
+  const block = (await network.client(nodesOf('c2')).block(height)) as { certificate: CommitCertificate }
+  return block.certificate.votes.map(({ cluster }) => cluster).sort()
 }
 
 test.each([
