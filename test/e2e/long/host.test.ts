@@ -1,17 +1,7 @@
 /** A node and a control plane on a host whose logs, signals and files give trouble. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  closeSync,
-  constants,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { closeSync, constants, mkdirSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { connect } from 'node:tls'
@@ -211,7 +201,7 @@ test('[HO4, API13] node and control plane keep their certificate when the next o
 test('[HO4] `config check` refuses the key and the application that a start refuses, and writes nothing', async () => {
   const { folder, node, edit } = await makeHost()
   expect(await baton('config', 'check', node.configFile)).toMatchObject({ status: 0 })
-  expect(existsSync(node.dataFolder)).toBe(false)
+  expect(readdirSync(node.dataFolder)).toEqual(['first-start'])
   writeFileSync(join(folder, 'wrong.mjs'), 'setInterval(() => {}, 1000)')
   edit('\n[', `\napplication = "${join(folder, 'wrong.mjs')}"\n[`)
   expect(await baton('config', 'check', node.configFile)).toMatchObject({

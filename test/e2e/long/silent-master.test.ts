@@ -43,8 +43,9 @@ test('[API9, EL1] a follower whose silent master cannot be replaced says so, and
   await network.killAuthority()
   network.node(master).freeze()
   expect(await client.submit(bytes)).toMatchObject({ receipt: { ok: true } })
-  const { reasons } = await network.client([follower]).health()
-  expect(reasons.map(({ code }) => code)).toContain('not-following')
+  // FL9: the write can be answered before that.
+  const reasons = async () => (await network.client([follower]).health()).reasons.map(({ code }) => code)
+  await expect.poll(reasons).toContain('not-following')
   const { site } = network.node(master).files
   await expect.poll(async () => (await network.status('c2-n1'))?.peers.unreached).toEqual([{ node: master, site }])
 })

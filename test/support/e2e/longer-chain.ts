@@ -71,19 +71,17 @@ export async function lengthen(genesis: Genesis, nodes: readonly NodeFiles[], by
     copyFileSync(join(longest.dataFolder, DATABASE_FILE), join(dataFolder, STATE_FILE))
     adoptStateFile(dataFolder)
   }
-  compactLogs(nodes)
+  for (const ofCluster of Map.groupBy(nodes, ({ cluster }) => cluster).values()) emptyLogs(ofCluster)
   return last
 }
 
 /** RG2: logs that end before the new blocks would look like stale disks. */
-function compactLogs(nodes: readonly NodeFiles[]): void {
+function emptyLogs(nodes: readonly NodeFiles[]): void {
   const stores = nodes.map(({ dataFolder }) => openSqliteStore({ folder: dataFolder }))
-  const logs = stores.map((store) => store.load())
-  const [shortest] = logs.flatMap(({ entries }) => entries.slice(-1)).sort((a, b) => a.index - b.index)
-  for (const [at, store] of stores.entries()) {
-    const entry = logs[at]!.entries.find(({ index }) => index === shortest?.index)
-    if (entry !== undefined)
-      store.apply([{ kind: 'compact', base: { index: entry.index, hash: entry.hash, token: entry.token } }])
+  const [last] = stores.flatMap((store) => store.load().entries.slice(-1)).sort((a, b) => b.index - a.index)
+  for (const store of stores) {
+    if (last !== undefined)
+      store.apply([{ kind: 'resetLog', base: { index: last.index, hash: last.hash, token: last.token } }])
     store.commit()
     store.close()
   }
