@@ -75,3 +75,12 @@ test.each([
     expect(told(nodes).toSorted()).toEqual(['data-loss-allowed', 'paused'])
   },
 )
+
+test('[MJ1, RG11] a change that another node has decided is told when its own round is given up afterwards', () => {
+  const nodes = unfinished(true)
+  nodes.confirm(C, nodes.known(C))
+  nodes.deliver()
+  nodes.now += 30_000
+  nodes.ring(`${B} proposal`)
+  expect(told(nodes).filter((event) => event === 'paused')).toHaveLength(1)
+})

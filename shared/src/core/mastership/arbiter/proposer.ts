@@ -20,7 +20,7 @@ import { beginAnew, goOnFrom, isBehind } from './overtaken.ts'
 import { askMs, roundMs } from './pace.ts'
 import { type Basis, basisOf } from './quorum.ts'
 import type { Accepted, Ask, Proposal, ProvenGrant, RegisterValue } from './types.ts'
-import { keepUntold, untoldOf } from './untold.ts'
+import { forgetUntold, keepUntold, untoldOf } from './untold.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 type In<Phase extends Proposal['kind']> = Extract<Proposal, { readonly kind: Phase }>
@@ -241,6 +241,7 @@ export function onAccepted(step: CurrentStep, from: NodeId, { ballot, signature 
   const signed = new Map([...signatures].flatMap(([node, text]) => (text === null ? [] : [[node, text] as const])))
   const proof = sign === null ? value.proof : step.context.prove(sign, signed)
   const decided: Accepted = { ballot, value: { ...value, proof } }
+  forgetUntold(step, events)
   learnFromMajority(step, decided)
   passOn(step, send, events)
   tellOthers(step, { m: 'decided', decided })

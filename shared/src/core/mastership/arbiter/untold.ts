@@ -27,17 +27,17 @@ export function untoldOf({ state }: CurrentStep, value: RegisterValue): readonly
   return state.untold.find(({ registry }) => isSame(registry, value.registry))?.events ?? []
 }
 
+/** A round that ends tells these events itself, also those that it has taken over. */
+export function forgetUntold(step: CurrentStep, told: readonly RegistryEvent[]): void {
+  const untold = step.state.untold.filter(({ events }) => !events.every((event) => told.includes(event)))
+  setState(step, { untold })
+}
+
 export function tellUntold(step: CurrentStep, decided: RegisterValue): void {
-  const { untold, proposal } = step.state
+  const { untold } = step.state
   if (untold.length === 0) return
-  // The running round tells the events that it has taken over.
-  const taken = proposal?.kind === 'accepting' ? proposal.events : []
   const events = new Set(untold.flatMap((change) => (isInForce(change, decided.registry) ? change.events : [])))
-  passOn(
-    step,
-    [],
-    [...events].filter((event) => !taken.includes(event)),
-  )
+  passOn(step, [], [...events])
   setState(step, { untold: untold.filter(({ registry }) => registry.version > decided.registry.version) })
 }
 
