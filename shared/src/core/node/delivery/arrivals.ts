@@ -18,7 +18,7 @@ import type { Arrivals, Awaited } from './types.ts'
 /** A fast chain is only sampled. */
 const TIME_EVERY_MS = 100
 /** The figure is the mean of the last waits without the longest, so that a lost packet or one stall does not show. */
-const WAITS = { kept: 16, leftOut: 2, leftOutByOnlyWitness: 4 }
+const WAITS = { kept: 16, leftOut: 2 }
 /** A wait stands out if it is so many times that for the quickest member, the lateness of this process, and the best line to that member. */
 const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20, ofLine: 3 }
 
@@ -105,15 +105,13 @@ function ended(
 }
 
 /** A proposer can send its block late to one member, whose vote is then truly late. So the turns of as many others as may lie are left out. */
-function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], voters: number): readonly number[] {
-  const liars = faultsTolerated(voters)
+function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], liars: number): readonly number[] {
   const turns = Map.groupBy(waits, (wait) => wait.opener)
   const total = (of: ClusterId) => sum(turns.get(of)!.map(({ ms }) => ms))
   const others = [...turns.keys()].filter((one) => one !== cluster)
   const suspects = others.sort((a, b) => total(b) - total(a)).slice(0, liars)
   const counted = waits.flatMap(({ ms, opener }) => (suspects.includes(opener) ? [] : ms))
-  // Of two members, one alone is believed, so no second witness corrects a run of lost packets.
-  return counted.sort((a, b) => b - a).slice(voters === 2 ? WAITS.leftOutByOnlyWitness : WAITS.leftOut)
+  return counted.sort((a, b) => b - a).slice(WAITS.leftOut)
 }
 
 function sum(figures: readonly number[]): number {
@@ -185,7 +183,7 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFresh }: Arrivals, now: Instant) {
   const { consensus, delivery } = state
   const liars = faultsTolerated(votersNow(state).length)
-  const counted = countedWaits(cluster, waits, votersNow(state).length)
+  const counted = countedWaits(cluster, waits, liars)
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since
