@@ -157,19 +157,19 @@ test.each([
 ] as const)(
   '[RG2] a %s that restarts without the control plane, while an ordinary node is dead, stalls its cluster until %s is back',
   async (role, back) => {
-    const { ordinary, [role]: restarted } = roles.c1
+    const { master, ordinary, [role]: restarted } = roles.c1
     await network.killAuthority()
     await kill([...ordinary, restarted])
     network.start(restarted)
     await expect
       .poll(async () => (await network.status(restarted))?.peers.connected, SOON)
       .toBe(network.nodes.length - 2)
-    const others = await SteadyLoad.start(network, { perSecond: 5, nodes: nodesOf('c2') })
-    await others.more(15).finally(() => others.stop())
-    expect(await votersOfNextBlock()).toEqual(['c2', 'c3', 'c4'])
+    const write = acknowledgedHeight(network, [master])
+    for (let blocks = 0; blocks < 15; blocks++) expect(await votersOfNextBlock()).toEqual(['c2', 'c3', 'c4'])
     await expect.poll(() => alertsOf(restarted)).toContain(role === 'master' ? 'returning' : 'restarted')
     if (back === 'the ordinary node') startAll()
     else await network.startAuthority()
+    await write
     await expect.poll(votersOfNextBlock, SOON).toContain('c1')
     if (back === 'the ordinary node') await network.startAuthority()
   },

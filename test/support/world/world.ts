@@ -473,11 +473,11 @@ export class World {
     this.#links.swallow(this.host(a), this.host(b), linkSilenceMs(this.genesis), isOneWay)
   }
 
-  /** The path loses larger frames. Like TCP, the link then stands behind the first one. */
   get stalledLinks(): number {
     return this.#links.stalled.size
   }
 
+  /** The path loses larger frames. Like TCP, the link then stands behind the first one. */
   passSmallFrames(a: string, b: string, bytes: number): void {
     this.#links.passSmallFrames(this.host(a), this.host(b), { bytes, silenceMs: linkSilenceMs(this.genesis) })
   }

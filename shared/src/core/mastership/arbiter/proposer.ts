@@ -148,17 +148,9 @@ function propose(
   const isChange = value.registry.version !== base?.value.registry.version
   // A change decides its base too, which this node may then never see as a value of its own.
   const events = [...(base !== null && isChange ? untoldOf(step, base.value) : []), ...taken.events]
-  const accepting = {
-    ask,
-    attempt,
-    until,
-    ballot,
-    value,
-    needed,
-    send: taken.send,
-    events,
-    before: base?.value.registry ?? null,
-  }
+  const isOfAnyNode = ask !== null && !isRequest(ask) && events.length === taken.events.length
+  const before = isOfAnyNode && base !== null ? base.value.registry : null
+  const accepting = { ask, attempt, until, ballot, value, needed, send: taken.send, events, isChange, before }
   setState(step, { proposal: { ...accepting, kind: 'accepting', signatures: new Map() } })
   tellOthers(step, { m: 'accept', ballot, value, founding })
   setTimer(step, 'proposal', roundMs(step.state.config.policy))

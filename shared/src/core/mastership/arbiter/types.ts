@@ -103,11 +103,13 @@ export type Proposal =
       /** The replies and events of the registry machine. They are released only when the value is decided. */
       readonly send: readonly RegistrySend[]
       readonly events: readonly RegistryEvent[]
-      /** The registry that the majority had. */
-      readonly before: Created | null
+      /** False when the value is the one that the majority had. */
+      readonly isChange: boolean
+      readonly before: Untold['before']
     })
 
 export interface Untold {
+  /** The registry that the majority had, if every node would tell the same events for this change. Null if they name who has asked. */
   readonly before: Created | null
   readonly registry: Created
   readonly events: readonly RegistryEvent[]

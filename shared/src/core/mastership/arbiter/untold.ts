@@ -15,9 +15,8 @@ const KEPT_MAX = 8
 /** Call it before the current round is given up. */
 export function keepUntold(step: CurrentStep): void {
   const { proposal, untold, decided } = step.state
-  if (proposal?.kind !== 'accepting') return
+  if (proposal?.kind !== 'accepting' || !proposal.isChange) return
   const { value, events, before } = proposal
-  if (value.registry.version === before?.version) return
   setState(step, { untold: [...untold, { before, registry: value.registry, events }].slice(-KEPT_MAX) })
   if (decided !== null) tellUntold(step, decided.value)
 }
@@ -41,10 +40,10 @@ export function tellUntold(step: CurrentStep, decided: RegisterValue): void {
   setState(step, { untold: untold.filter(({ registry }) => registry.version > decided.registry.version) })
 }
 
-/** Another node may have decided a change together with its own next one. Then only the changed fields show it. */
+/** Another node may have decided a change together with its own next one. Then only the changed fields show it, but not who has asked for it. */
 function isInForce({ before, registry }: Untold, decided: Created): boolean {
-  if (decided.version <= registry.version) return isSame(registry, decided)
-  const [old, now] = [fieldsOf(before ?? {}), fieldsOf(decided)]
+  if (before === null || decided.version <= registry.version) return isSame(registry, decided)
+  const [old, now] = [fieldsOf(before), fieldsOf(decided)]
   const changed = [...fieldsOf(registry)].filter(([key, value]) => key !== 'version' && !isSame(value, old.get(key)))
   return changed.length > 0 && changed.every(([key, value]) => isSame(value, now.get(key)))
 }
