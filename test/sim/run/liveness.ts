@@ -136,7 +136,7 @@ function waitsForAnOperator(world: World, away: Away, since: number, late = fals
  * RC3, judged by the true disks, so that a master that wrongly gives up cannot excuse itself: a running node of the mark has every held entry,
  * and either all nodes of the mark do, or the cluster may fall back.
  */
-export function logsSuffice(world: World, { cluster, state: { config } }: Host): boolean {
+export function logsSuffice(world: World, { cluster, state: { config, recovery: own } }: Host): boolean {
   const {
     syncSet,
     short = [],
@@ -153,7 +153,9 @@ export function logsSuffice(world: World, { cluster, state: { config } }: Host):
     votersOf(world)[0]!.some((voter) => voter !== cluster) ||
     syncSet.some((node) => isKept(node) && !unheard.includes(node))
   const isAllowed = recovery === 'automatic' && needsAll !== true && !maySignAlone && config.keepsRecords !== true
-  const mayFallBack = isAllowed && hasEvidence
+  // A log that has proven stale forbids the fallback. The true disks must bear the master out.
+  const mayFallBack =
+    isAllowed && hasEvidence && !(own?.hasStaleLog && syncSet.some((node) => world.host(node).alive && !isKept(node)))
   return syncSet.some(isKept) && (mayFallBack || [...syncSet, ...short].every(isKept))
 }
 
