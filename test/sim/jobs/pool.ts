@@ -35,7 +35,7 @@ export class Pool {
   async run(task: Task): Promise<Answer> {
     const child = this.#idle.pop() ?? this.#start()
     const answer = await this.#ask(child, task)
-    if (child.connected) this.#idle.push(child)
+    if (child.connected && !child.killed) this.#idle.push(child)
     return answer
   }
 
