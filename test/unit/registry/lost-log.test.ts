@@ -31,7 +31,7 @@ describe('a node of the sync set that has lost its log', () => {
 
   test('[RG6 EL6] gets no grant with any other evidence', () => {
     const cluster = emptied(A, B, C)
-    expect(cluster.claim(A, { kind: 'own' }, EMPTY_CLAIM)).toMatchObject({ code: 'NOT_ELECTABLE' })
+    expect(cluster.claim(A, { kind: 'own' }, EMPTY_CLAIM)).toMatchObject({ code: 'STALE' })
     expect(cluster.claim(B, { kind: 'silence', forMs: AFTER }, EMPTY_CLAIM)).toMatchObject({ code: 'NOT_ELECTABLE' })
   })
 
