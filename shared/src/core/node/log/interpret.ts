@@ -9,7 +9,7 @@ import { decodeBlock } from '../../chain/codec/block.ts'
 import { decodeCertificate } from '../../chain/codec/certificate.ts'
 import { type CurrentStep, later, setLog } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
-import { reachAfter } from '../recovery/reach.ts'
+import { reachAfter, type Shown } from '../recovery/reach.ts'
 import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { leaveOnDisk } from './on-disk.ts'
@@ -25,15 +25,13 @@ export function interpret(
   from: 'own' | 'master',
 ): void {
   const tip = tipHeight(step.state)
-  const before = step.state.log.reach.at(-1) ?? null
-  const reached = reachAfter(before, content)
-  if (reached !== null && reached !== before) setLog(step, { reach: [...step.state.log.reach, { ...reached, index }] })
   switch (content.kind) {
     case 'barrier':
       return
     case 'vote':
     case 'proposal':
     case 'polka':
+      if (content.kind === 'vote') extendReach(step, index, content)
       if (content.height > tip) setLog(step, { acts: [...step.state.log.acts, { index, content }] })
       return
     case 'body': {
@@ -56,6 +54,7 @@ export function interpret(
         return
       }
       const height = certificate.value.height
+      extendReach(step, index, { kind: 'height', height })
       if (height <= tip) {
         setLog(step, { executedAt: [...step.state.log.executedAt, { height, index }] })
         compareDecided(step, certificate.value)
@@ -75,9 +74,11 @@ export function interpret(
       return
     case 'legacy': {
       const { kind: _, ...mark } = content
+      extendReach(step, index, content)
+      const reach = step.state.log.reach.at(-1)!.height
       // Compacted marks are dropped: their acts belong to decided heights.
       const transferMarks = step.state.log.transferMarks.filter((known) => known.index > step.state.guard.base.index)
-      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token, reach: reached!.height }] })
+      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token, reach }] })
       return
     }
     case 'signature':
@@ -89,6 +90,13 @@ export function interpret(
     default:
       unreachable(content)
   }
+}
+
+export function extendReach(step: CurrentStep, index: LogIndex, shown: Shown): void {
+  const { reach } = step.state.log
+  const before = reach.at(-1) ?? null
+  const reached = reachAfter(before, shown)
+  if (reached !== null && reached !== before) setLog(step, { reach: [...reach, { ...reached, index }] })
 }
 
 /** RC1: the lowest height of a token counts, whichever master wrote it. The heights of replaced tokens are dropped. */

@@ -6,7 +6,7 @@ import { firstBlock } from '../../chain/state/first-block.ts'
 import { checkStoredBody } from '../../chain/state/stored-block.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { loggedDecisions, loggedHeight, tipHeight } from '../state.ts'
-import { logDecided } from './log-entries.ts'
+import { logDecided, writeDecided } from './log-entries.ts'
 import { changeRecords } from './records/series.ts'
 import { writeEntry } from './run-guard.ts'
 
@@ -43,8 +43,7 @@ export function logFetched(step: CurrentStep): void {
 function logExecuted(step: CurrentStep, height: Height): void {
   const { block, certificate } = checkStoredBody(step.context.hash, step.context.chain, height)
   writeEntry(step, { kind: 'body', block: block.bytes }, null)
-  const index = (step.state.guard.last.index + 1) as LogIndex
-  writeEntry(step, { kind: 'decided', certificate }, { kind: 'height', height })
+  const index = writeDecided(step, certificate, height)
   setLog(step, { executedAt: [...step.state.log.executedAt, { height, index }] })
 }
 

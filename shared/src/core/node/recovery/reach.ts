@@ -7,8 +7,11 @@ import type { NodeState } from '../state.ts'
 
 export const NO_REACH: Reach = { height: 0, decided: 0 }
 
+/** An entry, or only the height of a decision, which saves decoding its certificate again. */
+export type Shown = EntryContent | { readonly kind: 'height'; readonly height: number }
+
 /** The reach of a log with one more entry; the same object if that entry shows no height. Null: the log has shown none since its base. */
-export function reachAfter(reach: Reach | null, content: EntryContent): Reach | null {
+export function reachAfter(reach: Reach | null, content: Shown): Reach | null {
   const { height, decided } = reach ?? NO_REACH
   const atLeast = (shown: number) => ({ height: Math.max(height, shown), decided: Math.max(decided, shown) })
   switch (content.kind) {
@@ -16,6 +19,8 @@ export function reachAfter(reach: Reach | null, content: EntryContent): Reach | 
       return content.type === 'precommit' && content.block !== null
         ? { height: Math.max(height, content.height), decided }
         : reach
+    case 'height':
+      return atLeast(content.height)
     case 'decided': {
       const certificate = decodeCertificate(content.certificate)
       return certificate.ok ? atLeast(certificate.value.height) : reach
