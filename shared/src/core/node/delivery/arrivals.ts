@@ -26,7 +26,7 @@ const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20, ofLine: 3 }
 export function timeVotes(step: CurrentStep, { height, round, type, block }: Vote): void {
   const { consensus, delivery, peers } = step.state
   const { now } = step.context
-  // FL10: the precommit follows at once, and is timed instead. A late member sends this prevote right behind the vote that has ended the last height.
+  // FL10: in a skipped turn, a late member sends this prevote right behind its last vote, so it looks punctual. The precommit is timed instead.
   if (type === 'prevote' && round === 0 && block === null) return
   if (now - delivery.timedAt < TIME_EVERY_MS || consensus.kind !== 'running' || consensus.height !== height) return
   const awaited = {

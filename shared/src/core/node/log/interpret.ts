@@ -92,6 +92,7 @@ export function interpret(
   }
 }
 
+/** For a decision of this master, `writeDecided` calls this, because it knows the height without decoding the certificate. */
 export function extendReach(step: CurrentStep, index: LogIndex, shown: Shown): void {
   const { reach } = step.state.log
   const before = reach.at(-1) ?? null
