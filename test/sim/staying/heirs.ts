@@ -17,7 +17,8 @@ export class Heirs {
   readonly #wreck: Wreck
   /** Null: the node is in its sync set. */
   readonly #nodes = new Map<NodeId, Dropped | null>()
-  #faultAt = Number.NEGATIVE_INFINITY
+  /** The last fault that each node could not know of. */
+  readonly #faultAt = new Map<NodeId, number>()
   #stalledLinks = 0
 
   constructor(wreck: Wreck) {
@@ -32,21 +33,23 @@ export class Heirs {
   /** Call it just before a fault. */
   beforeFault(): void {
     this.look()
-    this.#noteFault()
+    this.#noteFault(this.#wreck.hosts.map(({ node }) => node))
   }
 
-  #noteFault(): void {
-    this.#faultAt = this.#wreck.world.now
-    for (const [node, dropped] of this.#nodes) {
-      if (dropped !== null && this.#faultAt - dropped.at < BEFORE_A_FAULT_MS) this.#nodes.delete(node)
+  #noteFault(nodes: readonly NodeId[]): void {
+    const { now } = this.#wreck.world
+    for (const node of nodes) {
+      this.#faultAt.set(node, now)
+      if (now - (this.#nodes.get(node)?.at ?? Number.NEGATIVE_INFINITY) < BEFORE_A_FAULT_MS) this.#nodes.delete(node)
     }
   }
 
   look(): void {
     const { world } = this.#wreck
-    // No node can know that a link passes only small frames before it has held up a large one.
-    if (world.stalledLinks > this.#stalledLinks) this.#noteFault()
-    this.#stalledLinks = world.stalledLinks
+    // No node can know that a link passes only small frames before it has held up a large one. That excuses the removals in the clusters at its ends.
+    const ends = world.stalledLinks.slice(this.#stalledLinks).flat()
+    this.#noteFault(ends.flatMap(({ cluster }) => this.of(cluster)))
+    this.#stalledLinks = world.stalledLinks.length
     for (const { node, cluster } of this.#wreck.hosts) {
       const { syncSet, master, recovery } = world.authorities.get(cluster)!.state.registry as FoundedRegistry
       const { height } = world.host(master).state.chain.tip
@@ -54,7 +57,8 @@ export class Heirs {
       if (syncSet.includes(node)) this.#nodes.set(node, null)
       else if (dropped === null) {
         // A node that its master reaches can be added again.
-        const isHarmless = this.#wreck.areLinked(master, node) || world.now - this.#faultAt <= AFTER_A_FAULT_MS
+        const faultAt = this.#faultAt.get(node) ?? Number.NEGATIVE_INFINITY
+        const isHarmless = this.#wreck.areLinked(master, node) || world.now - faultAt <= AFTER_A_FAULT_MS
         if (isHarmless || recovery !== null) this.#nodes.delete(node)
         else this.#nodes.set(node, { at: world.now, height })
       } else if (dropped !== undefined && height > dropped.height) this.#nodes.delete(node)

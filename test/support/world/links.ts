@@ -81,8 +81,8 @@ export class Links {
   /** The last fault that made each link swallow, until it is mended. */
   readonly #swallowing = new Map<string, object>()
   readonly #smallFrames = new Map<string, SmallFrames>()
-  /** The paths for small frames whose fault has shown, because they have held up a frame. */
-  readonly stalled = new Set<SmallFrames>()
+  /** The paths for small frames whose fault has shown, because they have held up a frame, and their ends. */
+  readonly stalled = new Map<SmallFrames, readonly Host[]>()
   adversity: Adversity | null = null
   /** The share of packets that are lost, and sent again. */
   loss = 0
@@ -212,7 +212,7 @@ export class Links {
     const key = pair(from.node, to.node)
     if (this.#isClogged(from.node, to.node)) return
     this.clog(from, to)
-    this.stalled.add(path)
+    this.stalled.set(path, [from, to])
     this.#ports.schedule.after(path.silenceMs, () => {
       if (this.#smallFrames.get(key) !== path) return
       this.close(from, to)

@@ -473,8 +473,8 @@ export class World {
     this.#links.swallow(this.host(a), this.host(b), linkSilenceMs(this.genesis), isOneWay)
   }
 
-  get stalledLinks(): number {
-    return this.#links.stalled.size
+  get stalledLinks(): readonly (readonly Host[])[] {
+    return [...this.#links.stalled.values()]
   }
 
   /** The path loses larger frames. Like TCP, the link then stands behind the first one. */

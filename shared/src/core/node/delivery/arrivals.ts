@@ -1,6 +1,6 @@
 /** PL1: a master times the votes of the other members against its own, and tells the nodes of a member whose votes are late. */
 
-import { type ClusterId, type Height, type Instant, type Round, sameToken } from '../../../base/ids.ts'
+import { type ClusterId, type Height, type Instant, type NodeId, type Round, sameToken } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { faultsTolerated } from '../../../base/quorum.ts'
 import type { Vote } from '../../../formats/votes/messages.ts'
@@ -17,8 +17,8 @@ import type { Arrivals, Awaited } from './types.ts'
 
 /** A fast chain is only sampled. */
 const TIME_EVERY_MS = 100
-/** The figure is the mean of the last waits without the longest, so that a lost packet or one stall does not show. */
-const WAITS = { kept: 16, leftOut: 2 }
+/** The figure is the mean of the last waits without the longest, so that a few lost packets or a stall do not show. */
+const WAITS = { kept: 16, leftOut: 4 }
 /** A wait stands out if it is so many times that for the quickest member, the lateness of this process, and the best line to that member. */
 const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20, ofLine: 3 }
 
@@ -48,13 +48,13 @@ export function timeVotes(step: CurrentStep, { height, round, type, block }: Vot
     }
     const isAhead = voted.has(cluster) || (peers.heights.get(node) ?? 0) >= height
     const waiting = { ...known, awaited: stillAwaited(known, height) ?? awaited }
-    arrivals.set(cluster, isAhead ? ended(cluster, waiting, waiting.awaited, now) : waiting)
+    arrivals.set(cluster, isAhead ? ended(cluster, waiting, waiting.awaited, node, now) : waiting)
   }
   setDelivery(step, { arrivals, timedAt: now })
 }
 
 /** A vote of another cluster has arrived. */
-export function noteArrival(step: CurrentStep, vote: Vote): void {
+export function noteArrival(step: CurrentStep, from: NodeId, vote: Vote): void {
   const { cluster, height, round, type } = vote
   const { arrivals } = step.state.delivery
   const { now } = step.context
@@ -67,7 +67,7 @@ export function noteArrival(step: CurrentStep, vote: Vote): void {
       set({ ...known, awaited: { height, round, type, proposer: cluster, opener: cluster, since: now } })
     return
   }
-  if (!isBefore(vote, awaited) && !lacksBlockOf(step.state, vote)) set(ended(cluster, known, awaited, now))
+  if (!isBefore(vote, awaited) && !lacksBlockOf(step.state, vote)) set(ended(cluster, known, awaited, from, now))
 }
 
 function isBefore({ height, round, type }: Vote, awaited: Awaited): boolean {
@@ -91,6 +91,7 @@ function ended(
   cluster: ClusterId,
   { token, waits }: Arrivals,
   { since, type, proposer, opener }: Awaited,
+  from: NodeId,
   now: Instant,
 ): Arrivals {
   const ms = now - since
@@ -99,7 +100,7 @@ function ended(
   return {
     token,
     awaited: null,
-    waits: isTold ? [...waits.slice(1 - WAITS.kept), { ms, type, proposer, opener }] : waits,
+    waits: isTold ? [...waits.slice(1 - WAITS.kept), { ms, from, type, proposer, opener }] : waits,
     isFresh: true,
   }
 }
@@ -126,11 +127,8 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
   if (delivery.arrivals.size === 0) return
   const arrivals = isLeading(state) ? ofPresentMasters(state, now) : []
   setDelivery(step, { arrivals: new Map(arrivals.map(([cluster, one]) => [cluster, { ...one, isFresh: false }])) })
-  const figures = arrivals.map(([cluster, one]) => ({
-    cluster,
-    token: one.token,
-    ...figureOf(state, cluster, one, now),
-  }))
+  const direct = arrivals.map(([cluster, one]) => [cluster, asDirect(state, cluster, one, usualTripsMs)] as const)
+  const figures = direct.map(([cluster, one]) => ({ cluster, token: one.token, ...figureOf(state, cluster, one, now) }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
   // Over its own slow line, every vote is late.
   const hasSlowLine = peers.speeds.slow.get(state.config.election.node)?.part === 'members'
@@ -138,7 +136,7 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
   if (stands && isLeading(state)) tellResult(step, tipHeight(state), chain.tip.result)
   for (const { cluster, token, lateMs, isFresh } of figures) {
     if (lateMs < LIMITS.slowLeastMs && !stands) continue
-    const others = arrivals.flatMap(([other, one]) =>
+    const others = direct.flatMap(([other, one]) =>
       other === cluster ? [] : figureOf(state, other, without(cluster, one), now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
@@ -158,6 +156,13 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
     } as const
     for (const [peer, of] of peers.links) if (of === cluster) sendTo(step, peer, seen)
   }
+}
+
+/** GU2: a vote that a standby has passed on hides the line of its master, which still delays all else. So the time that it has saved is added. */
+function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trips: Measured['usualTripsMs']): Arrivals {
+  const masterMs = trips.get(votingMasters(state).find((one) => one.cluster === cluster)!.node) ?? 0
+  const savedMs = (from: NodeId) => Math.max(0, masterMs - (trips.get(from) ?? masterMs)) / 2
+  return { ...arrivals, waits: arrivals.waits.map((wait) => ({ ...wait, ms: wait.ms + savedMs(wait.from) })) }
 }
 
 /** A late member also holds up the others: their precommits, and their prevotes in its turns. */

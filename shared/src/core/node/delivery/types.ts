@@ -20,7 +20,10 @@ export interface Arrivals {
   readonly token: Token
   readonly awaited: Awaited | null
   /** The last waits, oldest first. */
-  readonly waits: readonly (Pick<Awaited, 'type' | 'proposer' | 'opener'> & { readonly ms: number })[]
+  readonly waits: readonly (Pick<Awaited, 'type' | 'proposer' | 'opener'> & {
+    readonly ms: number
+    readonly from: NodeId
+  })[]
   /** A wait has ended since the last look. */
   readonly isFresh: boolean
 }

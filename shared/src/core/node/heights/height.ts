@@ -126,7 +126,7 @@ export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind:
   if (!screenVote(step, from, vote, verified)) return
   noteHeight(step, from, vote.height - 1)
   noteActing(step, vote.cluster, from)
-  noteArrival(step, vote)
+  noteArrival(step, from, vote)
   // A master that floods must not cost the others their votes.
   const place = hasEarlyRoom(step.state, vote.height) ? placeOfArrival(step, vote.height) : placeOf(step, vote.height)
   const before = step.state.consensus
