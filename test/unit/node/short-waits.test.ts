@@ -1,6 +1,6 @@
 /** What a write waits for, in simulated time: four members of two nodes at two sites, 15 ms apart. */
 
-import type { ClusterId, Height, Ms } from '@baton/shared/base/ids'
+import type { ClusterId, Height, Ms, Round } from '@baton/shared/base/ids'
 import { mayGiveReceipts } from '@baton/shared/core/node/heights/final'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import { expect, test, vi } from 'vitest'
@@ -187,6 +187,20 @@ test('[FL10] only f voters may pass their turns, and an observer takes none of t
   }
   expect(skippedAfter([], 'c5-n1', 'c2-n1', 'c3-n1')).toEqual(['c2'])
   expect(skippedAfter(['c5'], 'c2-n1', 'c3-n1')).toEqual(['c5', 'c2'])
+})
+
+test.each([
+  [0, ['c2']],
+  [1, []],
+])('[FL10] a pass counts only in the first f rounds (round %i)', (round, skipped) => {
+  const world = twoSites(0)
+  const master = world.host('c1-n1')
+  world.submit(master.node, 'key')
+  expect(world.run(1_000, () => master.state.consensus.kind === 'running')).toBe(true)
+  const state = { ...master.state, consensus: { ...master.state.consensus, round: round as Round } }
+  const message = { t: 'turn', height: (state.chain.tip.height + 1) as Height, takes: false } as const
+  const passed = nodeStep(state, { kind: 'peer', from: world.host('c2-n1').node, message }, contextOf(world, master))
+  expect([...passed.state.heights.leaderless]).toEqual(skipped)
 })
 
 test('[FL10] a proposer that is far away keeps its turns', () => {

@@ -192,8 +192,9 @@ function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFres
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since
-  // FL3: a proposer that pretends to send its block keeps a member waiting for this long.
-  const heldMs = liars > 0 && awaited !== null && awaited.opener !== cluster ? longestDelayMs(awaited.round) : 0
+  // FL3: a proposer that pretends to send its block keeps a member waiting for this long before each vote. This master may have sent both at once (FL10).
+  const isHeld = liars > 0 && awaited !== null && awaited.opener !== cluster
+  const heldMs = isHeld ? (awaited.type === 'prevote' ? 1 : 2) * longestDelayMs(awaited.round) : 0
   const isMissing = openMs >= heldMs + LIMITS.missedVoteMs
   return { lateMs: Math.round(Math.max(meanMs, isMissing ? openMs : 0)), isFresh: isFresh || isMissing }
 }
