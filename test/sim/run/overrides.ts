@@ -78,7 +78,9 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     focus === undefined ? drawn.faults : Object.fromEntries(focus.map((kind) => [kind, FAULT_KINDS[kind].weight * 6]))
   const faults = ratesWithout(rates, without)
   const { majorities, signsEveryMs, ...others } = drawn
-  const signing = (engines ?? signsEveryMs !== undefined) ? { signsEveryMs: SIGNS_EVERY_MS } : {}
+  // The engines must ask for less than a standby can fetch, or none would ever catch up.
+  const everyMs = Math.max(SIGNS_EVERY_MS, drawn.jitterMs / drawn.appendEntries)
+  const signing = (engines ?? signsEveryMs !== undefined) ? { signsEveryMs: everyMs } : {}
   const arbiters = majorities === undefined || without.includes(MAJORITIES) ? {} : { majorities }
   // The lying clusters were drawn for another network size, so their number is limited to what this one tolerates.
   const size =

@@ -120,8 +120,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   setClocks(world, spec)
   const stage = new Stage(world, spec.downMax)
   const clients = new Clients(world, new Random(seed * 16 + 4), spec.loadEveryMs)
-  // The engines must ask for less than a standby can fetch, or none would ever catch up.
-  const signsEveryMs = spec.signsEveryMs && Math.max(spec.signsEveryMs, jitterMs / spec.appendEntries)
+  const { signsEveryMs } = spec
   const engines = signsEveryMs === undefined ? null : new Engines(world, new Random(seed * 16 + 7), signsEveryMs)
   const programs = spec.records && new Programs(world, new Random(seed * 16 + 12), spec.records)
   // A fallback excuses nothing that a validator does.

@@ -1,8 +1,9 @@
 /** PL1: masters that run and deliver badly, in the simulator's world. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
+import { Links } from '../../support/world/links.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { Random } from '../../support/world/random.ts'
 import { epochOf, settledWorld } from '../../support/world/settled.ts'
@@ -145,3 +146,32 @@ test.each([1, 2, 3])(
     expect(isMoved(world)).toBe(true)
   },
 )
+
+test('[PL1, GU2] a slow ping makes no vote late that a standby has passed on', () => {
+  const world = measured({ clusters: 2, layout: 'two-company', wire: { mbit: 1_000, delayMs: 3 } }, false)
+  const { pingMs } = Links.prototype
+  let extraMs = 1_500
+  const spy = vi.spyOn(Links.prototype, 'pingMs').mockImplementation(function (this: Links, a, b) {
+    const ms = pingMs.call(this, a, b)
+    if (a.node !== 'c2-n1' || b.node !== 'c1-n1') return ms
+    const slowMs = ms + extraMs
+    extraMs = 0
+    return slowMs
+  })
+  onTestFinished(() => spy.mockRestore())
+  world.run(10_000)
+  expect([extraMs, errorsOf(world)]).toEqual([0, []])
+})
+
+test('[PL1] a master whose narrow line delays only its own blocks is replaced within 30 s', () => {
+  const world = settledWorld({ nodes: 2, codec: true, wire: { mbit: 1_000, delayMs: 0, isUplink: true } })
+  const write = () => {
+    world.submit('c2-n1', 'key', 'v'.repeat(7_000))
+    world.after(500, write)
+  }
+  world.moves.measure()
+  write()
+  world.run(5_000)
+  world.wire!.narrow.set(world.host('c1-n1'), 1)
+  expect(isMoved(world)).toBe(true)
+})

@@ -17,8 +17,8 @@ import type { Arrivals, Awaited } from './types.ts'
 
 /** A fast chain is only sampled. */
 const TIME_EVERY_MS = 100
-/** The figure is the mean of the last waits without the longest, so that a few lost packets or a stall do not show. */
-const WAITS = { kept: 16, leftOut: 4 }
+/** The figure is the mean of the last waits without the longest in a member's own turns and in the others, so that a few lost packets or a stall do not show. */
+const WAITS = { kept: 16, leftOut: 2 }
 /** A wait stands out if it is so many times that for the quickest member, the lateness of this process, and the best line to that member. */
 const STANDS_OUT = { ofOthers: LIMITS.slowFactor, ofOwn: 20, ofLine: 3 }
 
@@ -111,8 +111,14 @@ function countedWaits(cluster: ClusterId, waits: Arrivals['waits'], liars: numbe
   const total = (of: ClusterId) => sum(turns.get(of)!.map(({ ms }) => ms))
   const others = [...turns.keys()].filter((one) => one !== cluster)
   const suspects = others.sort((a, b) => total(b) - total(a)).slice(0, liars)
-  const counted = waits.flatMap(({ ms, opener }) => (suspects.includes(opener) ? [] : ms))
-  return counted.sort((a, b) => b - a).slice(WAITS.leftOut)
+  const counted = waits.filter(({ opener }) => !suspects.includes(opener))
+  const kinds = Map.groupBy(counted, ({ opener }) => opener === cluster).values()
+  return [...kinds].flatMap((kind) =>
+    kind
+      .map(({ ms }) => ms)
+      .sort((a, b) => b - a)
+      .slice(WAITS.leftOut),
+  )
 }
 
 function sum(figures: readonly number[]): number {
@@ -158,11 +164,17 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
   }
 }
 
-/** GU2: a vote that a standby has passed on hides the line of its master, which still delays all else. So the time that it has saved is added. */
+/**
+ * GU2: a vote that a standby has passed on hides the line of its master, which still delays all else. So the time that it has saved is added. That at most
+ * doubles a wait, so a slow ping alone makes no vote late.
+ */
 function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trips: Measured['usualTripsMs']): Arrivals {
   const masterMs = trips.get(votingMasters(state).find((one) => one.cluster === cluster)!.node) ?? 0
   const savedMs = (from: NodeId) => Math.max(0, masterMs - (trips.get(from) ?? masterMs)) / 2
-  return { ...arrivals, waits: arrivals.waits.map((wait) => ({ ...wait, ms: wait.ms + savedMs(wait.from) })) }
+  return {
+    ...arrivals,
+    waits: arrivals.waits.map((wait) => ({ ...wait, ms: wait.ms + Math.min(wait.ms, savedMs(wait.from)) })),
+  }
 }
 
 /** A late member also holds up the others: their precommits, and their prevotes in its turns. */
