@@ -377,6 +377,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     sceneSpec('archiveAfterReturn'),
     ['node/recovery/binding-acts.ts', '<= reach ||', '<= reach + 1 ||'],
   ),
+  defect(
+    'last-shared-block-ignored',
+    'a member with stale logs goes on from the block that leaves it alone',
+    sceneSpec('archiveLeavesAlone'),
+    ['node/recovery/binding-acts.ts', ' || votersNow(state).every(isOwn)', ''],
+  ),
   defect('precommit-out-of-reach', 'a log that ends with a precommit counts as stale', sceneSpec('archivedPrecommit'), [
     'node/recovery/reach.ts',
     "content.type === 'precommit' &&",

@@ -1,7 +1,9 @@
 /** RG2, RG13: fixed scripts in which the registry and the whole sync set have forgotten something, and one other party has not. */
-import { isLeading } from '@baton/shared/core/node/state'
+import { isLeading, tipHeight } from '@baton/shared/core/node/state'
+import { votersNow, votersOf } from '@baton/shared/core/node/voters'
 import type { Host } from '../../support/world/host.ts'
 import { actsIn } from '../../support/world/invariants/recovery-ends.ts'
+import { eject } from '../../support/world/plan.ts'
 import { Programs } from '../../support/world/programs.ts'
 import { playLaterBlocks } from './later-blocks.ts'
 import { followAdvice, operate } from './operator.ts'
@@ -69,6 +71,32 @@ export const STALE_SCENES = {
       playLaterBlocks(play.world, master)
     },
   ),
+  archiveLeavesAlone: {
+    title:
+      '[RG2, RT11] a member with stale logs needs an operator if an archive ends with the block that leaves it alone',
+    network: [2, 2],
+    spec: { loadEveryMs: 1e9 },
+    play(play) {
+      const { world, hosts, standby } = play
+      const putBack = snapshot(play, hosts)
+      world.members.change(eject('c2'))
+      const isLastOfTwo = ({ state, disk } = standby) =>
+        disk.tip === tipHeight(state) && votersOf(state, tipHeight(state)).length === 2 && votersNow(state).length === 1
+      world.run(10_000, () => isLastOfTwo())
+      play.demand('the standby has the last block of two voters', isLastOfTwo, 0)
+      for (const host of hosts) host.archive = Object.assign(standby.disk.copy(), { entries: [] })
+      play.kill(otherHosts(play))
+      play.demandVote('a block that no archive has')
+      putBack()
+      play.deciding.stop()
+      const since = world.now
+      play.start()
+      for (const host of hosts) playLaterBlocks(world, host)
+      play.run(8_000)
+      loseRegistry(play)
+      demandOperator(play, since)
+    },
+  },
   archivedPrecommit: {
     title: '[RG2, RT11] the only member needs no operator if an archive has the block of its last precommit',
     network: [1, 2],

@@ -1,14 +1,19 @@
 package baton.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
+import java.net.InetSocketAddress;
+import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
-/** API9: how long a call waits at a silent node. */
+/** API9, API34: how long a call waits at a silent node, and how long a node that has failed is avoided. */
 class NodeTest {
   private static final Node.Answer ANSWER = new Node.Answer(200, HttpHeaders.of(Map.of(), (name, value) -> true), null);
 
@@ -52,5 +57,34 @@ class NodeTest {
     unused.heard(ANSWER, 200, true);
     unused.standsInFor(answering(10, 2));
     assertEquals(800, unused.probeMs());
+  }
+
+  @Test
+  @Timeout(30)
+  void aNodeThatKeepsAnsweringLateIsAvoidedForLongerEachTime() throws Exception {
+    var server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/master", exchange -> {
+      try (exchange) {
+        exchange.sendResponseHeaders(200, 0);
+        exchange.getResponseBody().write("{}".getBytes());
+      }
+    });
+    server.start();
+    try (var http = HttpClient.newHttpClient()) {
+      var node = new Node("http://127.0.0.1:" + server.getAddress().getPort(), http, () -> null, 500);
+      for (long pauseMs : List.of(500L, 1_000L)) {
+        long failedAt = Node.now();
+        node.failed();
+        // The answer to the call that it has lost against a copy.
+        node.served();
+        while (node.isAvoided()) {
+          node.askIfBack();
+          Thread.sleep(10);
+        }
+        long avoidedMs = Node.now() - failedAt;
+        assertTrue(avoidedMs >= pauseMs, "avoided for " + avoidedMs + " ms instead of " + pauseMs);
+      }
+    } finally {
+      server.stop(0);
+    }
   }
 }
