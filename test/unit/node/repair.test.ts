@@ -1,6 +1,7 @@
 /** A master that lacks messages asks for them, whatever other nodes say about themselves. */
 
-import type { Height } from '@baton/shared/base/ids'
+import type { Height, Round } from '@baton/shared/base/ids'
+import { repairMs } from '@baton/shared/core/node/heights/height'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { expect, test } from 'vitest'
 import { settledWorld } from '../../support/world/settled.ts'
@@ -21,4 +22,16 @@ test('[NW1] a peer that falsely reports a higher decided height does not keep a 
   world.submit('c1-n1', 'waits')
   world.run(10_000)
   expect(asked.length).toBeGreaterThan(5)
+})
+
+test('[NW1, RG6] a master asks less often with each round, but five times within recoverAfter', () => {
+  const world = settledWorld({ policy: { recoverAfterMs: 10_000 } })
+  const master = world.host('c1-n1')
+  world.submit(master.node, 'key')
+  expect(world.run(1_000, () => master.state.consensus.kind === 'running')).toBe(true)
+  const inRound = (round: number) => ({
+    ...master.state,
+    consensus: { ...master.state.consensus, round: round as Round },
+  })
+  expect([0, 3, 20].map((round) => repairMs(inRound(round), 'repairAgain'))).toEqual([250, 1_000, 2_000])
 })

@@ -49,10 +49,11 @@ export const REPAIR_MS = 250 as Ms
 /** RG6: while a height stalls, the others hear this cluster only in answer to that question. So it is asked this often within `recoverAfter`. */
 const REPAIRS_LEAST = 5
 
-/** FL5: the same time under the present load. */
+/** FL5: the same time under the present load. A question names all acts of its height, so it comes less often with each round, or it would fill a narrow line. */
 export function repairMs(state: NodeState, wait: 'repair' | 'repairAgain'): Ms {
   const mostMs = Math.max(REPAIR_MS, state.config.election.recoverAfterMs / REPAIRS_LEAST)
-  return Math.min(underLoadMs(state, wait, REPAIR_MS), mostMs) as Ms
+  const round = wait === 'repairAgain' && state.consensus.kind === 'running' ? state.consensus.round : 0
+  return Math.min(underLoadMs(state, wait, (round + 1) * REPAIR_MS), mostMs) as Ms
 }
 
 /**
