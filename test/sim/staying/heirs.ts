@@ -47,9 +47,10 @@ export class Heirs {
   look(): void {
     const { world } = this.#wreck
     // No node can know that a link passes only small frames before it has held up a large one. That excuses the removals in the clusters at its ends.
-    const ends = world.stalledLinks.slice(this.#stalledLinks).flat()
+    const { stalledLinks } = world
+    const ends = stalledLinks.slice(this.#stalledLinks).flat()
     this.#noteFault(ends.flatMap(({ cluster }) => this.of(cluster)))
-    this.#stalledLinks = world.stalledLinks.length
+    this.#stalledLinks = stalledLinks.length
     for (const { node, cluster } of this.#wreck.hosts) {
       const { syncSet, master, recovery } = world.authorities.get(cluster)!.state.registry as FoundedRegistry
       const { height } = world.host(master).state.chain.tip

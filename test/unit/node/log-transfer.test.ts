@@ -390,6 +390,20 @@ test('[RC3] of two logs that each have an act which the other lacks, the second 
   expect(second(5, 7)).toEqual({ missing: ['c1-n2'], binding: [5, 6] })
 })
 
+test('[RC3] a short log that came first does not keep out a log of the sync set that differs from it, and is then missing', () => {
+  const { host, show } = showingLogs()
+  const { election } = host.state
+  const read = (...logs: [string, ...number[]][]) => {
+    const lastClean = { ...election.view!.lastClean!, syncSet: ['c1-n2' as NodeId], short: ['c1-n1' as NodeId] }
+    const marked: NodeState = { ...host.state, election: { ...election, view: { ...election.view!, lastClean } } }
+    const state = logs.reduce((before, [from, ...rounds]) => show(before, from as NodeId, ...rounds), marked)
+    return { missing: missingLogs(state), binding: bindingActs(state).map(({ content }) => content.round) }
+  }
+  expect(read(['c1-n1', 5, 6], ['c1-n2', 5, 7])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
+  expect(read(['c1-n2', 5, 7], ['c1-n1', 5, 6])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
+  expect(read(['c1-n1', 5, 6], ['c1-n2', 5])).toEqual({ missing: [], binding: [5, 6] })
+})
+
 function epoch(number: number): Token {
   return { generation: 0, epoch: number } as Token
 }

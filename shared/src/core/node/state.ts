@@ -1,6 +1,6 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
-import type { ClusterId, Height, NodeId } from '../../base/ids.ts'
+import type { ClusterId, Height, NodeId, Round } from '../../base/ids.ts'
 import type { NumberedPolicy } from '../../formats/genesis/cluster-policy.ts'
 import type { ChainState } from '../chain/chain.ts'
 import type { ConsensusTimeouts } from '../chain/consensus/timeouts.ts'
@@ -76,6 +76,11 @@ export function isGivenUp(state: NodeState): boolean {
 /** Height of the last executed block. */
 export function tipHeight(state: NodeState): Height {
   return state.chain.tip.height
+}
+
+/** 0 while no round is running. */
+export function roundNow({ consensus }: NodeState): Round {
+  return consensus.kind === 'running' ? consensus.round : (0 as Round)
 }
 
 /** The other nodes of the cluster. A stale disk lacks those that have joined since, but they or their peers say so. */

@@ -169,8 +169,9 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
  * doubles a wait, so a slow ping alone makes no vote late.
  */
 function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trips: Measured['usualTripsMs']): Arrivals {
-  const masterMs = trips.get(votingMasters(state).find((one) => one.cluster === cluster)!.node) ?? 0
-  const savedMs = (from: NodeId) => Math.max(0, masterMs - (trips.get(from) ?? masterMs)) / 2
+  const masterMs = trips.get(state.peers.masterships.get(cluster)!.node) ?? 0
+  const savedMs = (from: NodeId) =>
+    state.peers.links.get(from) === cluster ? Math.max(0, masterMs - (trips.get(from) ?? masterMs)) / 2 : 0
   return {
     ...arrivals,
     waits: arrivals.waits.map((wait) => ({ ...wait, ms: wait.ms + Math.min(wait.ms, savedMs(wait.from)) })),

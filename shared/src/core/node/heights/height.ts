@@ -33,7 +33,7 @@ import { learnedAt, screenProposal, screenVote } from '../peers/screen.ts'
 import { showSuperseded } from '../peers/superseded.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
-import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { isLeading, type NodeState, roundNow, tipHeight } from '../state.ts'
 import { underLoadMs } from '../under-load.ts'
 import { hasLeft, isVoter, mayVoteAt, membersNow, setNow, votersNow } from '../voters.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
@@ -52,7 +52,7 @@ const REPAIRS_LEAST = 5
 /** FL5: the same time under the present load. A question names all acts of its height, so it comes less often with each round, or it would fill a narrow line. */
 export function repairMs(state: NodeState, wait: 'repair' | 'repairAgain'): Ms {
   const mostMs = Math.max(REPAIR_MS, state.config.election.recoverAfterMs / REPAIRS_LEAST)
-  const round = wait === 'repairAgain' && state.consensus.kind === 'running' ? state.consensus.round : 0
+  const round = wait === 'repairAgain' ? roundNow(state) : 0
   return Math.min(underLoadMs(state, wait, (round + 1) * REPAIR_MS), mostMs) as Ms
 }
 
@@ -191,7 +191,7 @@ function tried(
   if (block.transactions.length === 0 || validRound >= 0 || !isVoter(state) || consensus.kind === 'decided') return null
   // Consensus refuses it without keeping it, so each copy would be tried anew.
   if (proposal.cluster !== proposer(votersNow(state), proposal.height, round)) return null
-  const current = consensus.kind === 'running' ? consensus.round : 0
+  const current = roundNow(state)
   if (round < current || (consensus.kind === 'running' && consensus.proposals.has(round))) return null
   if (round > current + votersNow(state).length)
     return refuse('work', `round ${round} is too far ahead to try its block`)

@@ -8,6 +8,7 @@ import type { LongWork } from '../../../base/long-work.ts'
 import { setTimer } from '../../../base/step.ts'
 import { type CurrentStep, later, setHeights } from '../current-step.ts'
 import type { NodeTimer } from '../io.ts'
+import { roundNow } from '../state.ts'
 import type { BlockWork } from './types.ts'
 
 export const PAUSED = 'paused'
@@ -41,10 +42,9 @@ export function takePaused(step: CurrentStep): BlockWork | null {
  */
 export function postponesTimer(step: CurrentStep, name: NodeTimer): boolean {
   const isOfHeight = name.startsWith('consensus:') || name === 'repair' || name === 'lag'
-  const { heights, consensus } = step.state
+  const { heights } = step.state
   if (!isOfHeight || heights.paused === null) return false
-  const round = consensus.kind === 'running' ? consensus.round : 0
-  if (heights.paused.kind === 'trying' && heights.paused.input.proposal.round > round) return false
+  if (heights.paused.kind === 'trying' && heights.paused.input.proposal.round > roundNow(step.state)) return false
   setTimer(step, name, LIMITS.blockSliceMs)
   return true
 }

@@ -158,7 +158,7 @@ function isOfUse(step: CurrentStep, content: EntryContent): boolean {
 
 /**
  * A log has arrived whole. Of it and the logs that are read, the one that has the acts of the other binds. If each has an act that the other
- * lacks, nothing tells which was released. Then the new log counts as missing, and the result is false.
+ * lacks, nothing tells which was released. Then the new log counts as missing, and the result is false, unless it outranks the others.
  */
 function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): boolean {
   const binding = bindingContents(step.state)
@@ -166,8 +166,21 @@ function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent
   const isAhead = covers(step.state, binding, offered) && !covers(step.state, offered, binding)
   if (isAhead && contradiction(step, binding) === null) takeOver(step, from, [...withoutActs(offered), ...binding])
   else if (isFirst || covers(step.state, offered, binding)) takeOver(step, from, offered)
-  else return false
+  else if (outranks(step.state, from, clean) && contradiction(step, offered) === null) {
+    // A beginning without an end makes the earlier logs missing again.
+    writeEntry(step, { kind: 'legacy', from, height: tipHeight(step.state), part: 'begin' }, null)
+    takeOver(step, from, offered)
+  } else return false
   return true
+}
+
+/**
+ * Only a log of the sync set allows a fallback, so logs that the arbiter has found short must not keep it out by arriving first. The fallback still needs
+ * the other members to confirm that no released act is missing.
+ */
+function outranks(state: NodeState, from: NodeId, clean: LastClean): boolean {
+  const isBelieved = (node: NodeId) => clean.syncSet.includes(node)
+  return hasWitnesses(state) && isBelieved(from) && !logsRead(state, clean).some((mark) => isBelieved(mark.from))
 }
 
 /**

@@ -3,7 +3,7 @@ import type { ClusterId, Instant } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
 import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { CurrentStep } from '../current-step.ts'
-import type { NodeState } from '../state.ts'
+import { type NodeState, roundNow } from '../state.ts'
 import { NEVER } from './types.ts'
 
 /**
@@ -11,8 +11,7 @@ import { NEVER } from './types.ts'
  * is a bound. It grows with the round, so that a block gets through in the end.
  */
 export function extensionMs({ state, context }: CurrentStep, since: Instant, movedAt: Instant): number {
-  const round = state.consensus.kind === 'running' ? state.consensus.round : 0
-  const end = Math.min(movedAt + patienceMs(state.config.election), since + longestDelayMs(round))
+  const end = Math.min(movedAt + patienceMs(state.config.election), since + longestDelayMs(roundNow(state)))
   return end - context.now
 }
 
