@@ -6,6 +6,7 @@ import { missingLogs } from '@baton/shared/core/node/recovery/ending'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { encodeContent } from '@baton/shared/formats/log/content-codec'
 import type { LogTransfer } from '@baton/shared/formats/peer-messages'
+import type { LastClean } from '@baton/shared/formats/registry-view'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
@@ -390,18 +391,28 @@ test('[RC3] of two logs that each have an act which the other lacks, the second 
   expect(second(5, 7)).toEqual({ missing: ['c1-n2'], binding: [5, 6] })
 })
 
-test('[RC3] a short log that came first does not keep out a log of the sync set that differs from it, and is then missing', () => {
+/** The logs that are missing and the rounds that bind, after these logs have arrived. The arbiter has found the log of c1-n1 short. */
+function besideShortLog(mark: Partial<LastClean>, ...logs: [string, ...number[]][]) {
   const { host, show } = showingLogs()
   const { election } = host.state
-  const read = (...logs: [string, ...number[]][]) => {
-    const lastClean = { ...election.view!.lastClean!, syncSet: ['c1-n2' as NodeId], short: ['c1-n1' as NodeId] }
-    const marked: NodeState = { ...host.state, election: { ...election, view: { ...election.view!, lastClean } } }
-    const state = logs.reduce((before, [from, ...rounds]) => show(before, from as NodeId, ...rounds), marked)
-    return { missing: missingLogs(state), binding: bindingActs(state).map(({ content }) => content.round) }
-  }
-  expect(read(['c1-n1', 5, 6], ['c1-n2', 5, 7])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
-  expect(read(['c1-n2', 5, 7], ['c1-n1', 5, 6])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
-  expect(read(['c1-n1', 5, 6], ['c1-n2', 5])).toEqual({ missing: [], binding: [5, 6] })
+  const nodes = { syncSet: ['c1-n2' as NodeId], short: ['c1-n1' as NodeId] }
+  const lastClean = { ...election.view!.lastClean!, ...nodes, ...mark }
+  const marked: NodeState = { ...host.state, election: { ...election, view: { ...election.view!, lastClean } } }
+  const state = logs.reduce((before, [from, ...rounds]) => show(before, from as NodeId, ...rounds), marked)
+  return { missing: missingLogs(state), binding: bindingActs(state).map(({ content }) => content.round) }
+}
+
+test('[RC3] a short log that came first does not keep out a log of the sync set that differs from it, and is then missing', () => {
+  expect(besideShortLog({}, ['c1-n1', 5, 6], ['c1-n2', 5, 7])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
+  expect(besideShortLog({}, ['c1-n2', 5, 7], ['c1-n1', 5, 6])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
+})
+
+test.each([
+  // The logs end in epoch 1, and the recovery has epoch 2.
+  ['ends before the last clean epoch', { token: epoch(1.5) }],
+  ['allows no fallback', { needsAll: true }],
+] as const)('[RC3] a log of the sync set that %s does not replace a short log', (_, mark) => {
+  expect(besideShortLog(mark, ['c1-n1', 5, 6], ['c1-n2', 5, 7])).toEqual({ missing: ['c1-n2'], binding: [5, 6] })
 })
 
 function epoch(number: number): Token {

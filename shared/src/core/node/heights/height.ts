@@ -31,6 +31,7 @@ import { wantCurrentHeight } from '../peers/masters.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { learnedAt, screenProposal, screenVote } from '../peers/screen.ts'
 import { showSuperseded } from '../peers/superseded.ts'
+import { shortestRecoverAfterMs } from '../policies.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, roundNow, tipHeight } from '../state.ts'
@@ -46,12 +47,12 @@ import { type Building, NO_ROUND_TIME, type Trying } from './types.ts'
 
 /** If a height takes longer, this master asks the other masters for what they have of it. */
 export const REPAIR_MS = 250 as Ms
-/** RG6: while a height stalls, the others hear this cluster only in answer to that question. So it is asked this often within `recoverAfter`. */
+/** RG6: while a height stalls, the others hear this cluster only in answer to that question. So it is asked this often within the shortest `recoverAfter` of any member. */
 const REPAIRS_LEAST = 5
 
 /** FL5: the same time under the present load. A question names all acts of its height, so it comes less often with each round, or it would fill a narrow line. */
 export function repairMs(state: NodeState, wait: 'repair' | 'repairAgain'): Ms {
-  const mostMs = Math.max(REPAIR_MS, state.config.election.recoverAfterMs / REPAIRS_LEAST)
+  const mostMs = Math.max(REPAIR_MS, shortestRecoverAfterMs(state.config.policies) / REPAIRS_LEAST)
   const round = wait === 'repairAgain' ? roundNow(state) : 0
   return Math.min(underLoadMs(state, wait, (round + 1) * REPAIR_MS), mostMs) as Ms
 }

@@ -13,7 +13,7 @@ import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { bindingActs, covers, described, endMarks, isWhole, logsRead, provesStale } from '../recovery/binding-acts.ts'
-import { hasWitnesses, lastClean, marked, missingLogs } from '../recovery/ending.ts'
+import { hasWitnesses, lastClean, marked, mayFallBack, missingLogs } from '../recovery/ending.ts'
 import { NO_REACH, reachAfter } from '../recovery/reach.ts'
 import { expectTransfer, noteStaleLog, releaseSender, restartTransfers } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
@@ -94,7 +94,9 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   const isShort = counts && (isBehind || isStale(clean, from, incoming.end.index))
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort) {
-    if (!readLog(step, from, incoming.contents, clean)) releaseSender(step, from)
+    if (readLog(step, from, incoming.contents, clean)) return
+    if (outranks(step.state, from, message, clean)) replaceLogs(step, from, incoming.contents)
+    else releaseSender(step, from)
     return
   }
   if (message.lastToken.epoch > 0) readMarked(step, incoming, clean)
@@ -158,7 +160,7 @@ function isOfUse(step: CurrentStep, content: EntryContent): boolean {
 
 /**
  * A log has arrived whole. Of it and the logs that are read, the one that has the acts of the other binds. If each has an act that the other
- * lacks, nothing tells which was released. Then the new log counts as missing, and the result is false, unless it outranks the others.
+ * lacks, nothing tells which was released. Then the new log counts as missing, and the result is false.
  */
 function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): boolean {
   const binding = bindingContents(step.state)
@@ -166,21 +168,25 @@ function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent
   const isAhead = covers(step.state, binding, offered) && !covers(step.state, offered, binding)
   if (isAhead && contradiction(step, binding) === null) takeOver(step, from, [...withoutActs(offered), ...binding])
   else if (isFirst || covers(step.state, offered, binding)) takeOver(step, from, offered)
-  else if (outranks(step.state, from, clean) && contradiction(step, offered) === null) {
-    // A beginning without an end makes the earlier logs missing again.
-    writeEntry(step, { kind: 'legacy', from, height: tipHeight(step.state), part: 'begin' }, null)
-    takeOver(step, from, offered)
-  } else return false
+  else return false
   return true
 }
 
 /**
- * Only a log of the sync set allows a fallback, so logs that the arbiter has found short must not keep it out by arriving first. The fallback still needs
- * the other members to confirm that no released act is missing.
+ * Only a log of the sync set allows a fallback, so short logs must not keep it out by arriving first. It must end in the last clean epoch, or it may be an old
+ * disk with acts that were never released. The other members still have to confirm that no released act is missing.
  */
-function outranks(state: NodeState, from: NodeId, clean: LastClean): boolean {
+function outranks(state: NodeState, from: NodeId, { lastToken }: LogTransfer, clean: LastClean): boolean {
   const isBelieved = (node: NodeId) => clean.syncSet.includes(node)
-  return hasWitnesses(state) && isBelieved(from) && !logsRead(state, clean).some((mark) => isBelieved(mark.from))
+  const isFirst = isBelieved(from) && !logsRead(state, clean).some((mark) => isBelieved(mark.from))
+  return isFirst && sameToken(lastToken, clean.token) && hasWitnesses(state) && mayFallBack(state)
+}
+
+/** A beginning without an end makes the logs that were read missing again. */
+function replaceLogs(step: CurrentStep, from: NodeId, contents: readonly EntryContent[]): void {
+  if (contradiction(step, contents) === null)
+    writeEntry(step, { kind: 'legacy', from, height: tipHeight(step.state), part: 'begin' }, null)
+  takeOver(step, from, contents)
 }
 
 /**
