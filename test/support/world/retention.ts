@@ -81,10 +81,10 @@ export function playRetention(world: World, random: Random): RetentionCounts {
         })
       return keepers.get(host)!
     })
-    for (const keeper of present.filter(runs)) {
-      if (keeper.role === 'archives' && random.chance(0.3)) archive(keeper)
-      if (keeper.role !== 'keeps') dropIfAllowed(world, keeper, random, counts)
-      if (!keeper.host.committing && takesState(world, keeper)) counts.taken++
+    for (const keeper of present) {
+      if (runs(keeper) && keeper.role === 'archives' && random.chance(0.3)) archive(keeper)
+      if (runs(keeper) && keeper.role !== 'keeps') dropIfAllowed(world, keeper, random, counts)
+      if (takesState(world, keeper)) counts.taken++
     }
     // The reports come last, so that they are one round old when a node acts on them.
     for (const keeper of present.filter(runs)) receiveReports(world, keeper, [...keepers.values()])
@@ -219,8 +219,10 @@ function drop(world: World, { host, keepMs, isFull }: Keeper, needed: number, ra
   return blocks
 }
 
+/** Also a node that has miscounted: it has no other way to go on. */
 function takesState(world: World, keeper: Keeper): boolean {
   const { host } = keeper
+  if (!host.alive || host.frozen || host.traitor || host.committing) return false
   const { tip } = host.disk
   const ahead = world.presentHosts().filter((one) => one.alive && !one.frozen && isSound(one) && one.disk.tip > tip)
   const donor = ahead.find((one) => one.disk.blocks.get((tip + 1) as Height) === undefined)
