@@ -143,7 +143,7 @@ export function logsSuffice(world: World, { cluster, state: { config, recovery: 
     needsAll,
     unheard = [],
   } = (world.authorities.get(cluster)!.state.registry as FoundedRegistry).recovery!.lastClean
-  const keepers = world.watch.assumption.keepersOf(cluster)
+  const keepers = world.watch.assumption.provenKeepersOf(cluster)
   const isKept = (node: NodeId) => keepers.some((host) => host.node === node && host.alive)
   const { recovery, durability } = world.policies.newest(cluster).policy
   const maySignAlone = config.signs === true && durability !== 'required' && clustersOf(world).length > 1

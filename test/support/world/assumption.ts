@@ -21,6 +21,8 @@ interface Request {
 interface Mark {
   readonly nodes: readonly NodeId[]
   readonly keepers: ReadonlyMap<Host, number>
+  /** The hosts that had never written an entry. */
+  readonly blank: readonly Host[]
 }
 
 export class Assumption {
@@ -51,6 +53,11 @@ export class Assumption {
     return keepers.filter(([host, lostDisks]) => host.lostDisks === lostDisks).map(([host]) => host)
   }
 
+  /** RC3: those of them whose logs can show it. A founder that has never led has an empty log, like a node that has lost its disk. */
+  provenKeepersOf(cluster: ClusterId): readonly Host[] {
+    return this.keepersOf(cluster).filter((host) => !this.#marks.get(cluster)!.blank.includes(host))
+  }
+
   sends({ cluster, node }: Host, send: NodeSend): void {
     if (send.kind === 'reshape') {
       this.#note(cluster, { generation: send.token.generation, version: send.version, syncSet: () => send.syncSet })
@@ -69,7 +76,8 @@ export class Assumption {
     if (before.recovery !== null || after.recovery === null) return
     const hosts = before.syncSet.map((node) => this.#scene.hosts.get(node)!)
     const keepers = hosts.filter((host) => this.#hasAllHeld(host)).map((host) => [host, host.lostDisks] as const)
-    this.#marks.set(cluster, { nodes: before.syncSet, keepers: new Map(keepers) })
+    const blank = hosts.filter(({ disk }) => disk.base.index === 0 && disk.entries.length === 0)
+    this.#marks.set(cluster, { nodes: before.syncSet, keepers: new Map(keepers), blank })
   }
 
   #note(cluster: ClusterId, request: Request): void {
