@@ -95,7 +95,8 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort) {
     if (readLog(step, from, incoming.contents, clean)) return
-    if (outranks(step.state, from, message, clean)) replaceLogs(step, from, incoming.contents)
+    const replaces = outranks(step.state, from, message, clean) && contradiction(step, incoming.contents) === null
+    if (replaces) replaceLogs(step, from, incoming.contents)
     else releaseSender(step, from)
     return
   }
@@ -184,8 +185,7 @@ function outranks(state: NodeState, from: NodeId, { lastToken }: LogTransfer, cl
 
 /** A beginning without an end makes the logs that were read missing again. */
 function replaceLogs(step: CurrentStep, from: NodeId, contents: readonly EntryContent[]): void {
-  if (contradiction(step, contents) === null)
-    writeEntry(step, { kind: 'legacy', from, height: tipHeight(step.state), part: 'begin' }, null)
+  writeEntry(step, { kind: 'legacy', from, height: tipHeight(step.state), part: 'begin' }, null)
   takeOver(step, from, contents)
 }
 
