@@ -95,8 +95,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   if (isShort && !hasWitnesses(step.state)) noteStaleLog(step)
   if (counts && !isShort) {
     if (readLog(step, from, incoming.contents, clean)) return
-    const replaces = outranks(step.state, from, message, clean) && contradiction(step, incoming.contents) === null
-    if (replaces) replaceLogs(step, from, incoming.contents)
+    if (outranks(step.state, from, message, clean)) takeOver(step, from, incoming.contents, { replaces: true })
     else releaseSender(step, from)
     return
   }
@@ -183,12 +182,6 @@ function outranks(state: NodeState, from: NodeId, { lastToken }: LogTransfer, cl
   return isFirst && sameToken(lastToken, clean.token) && hasWitnesses(state) && mayFallBack(state)
 }
 
-/** A beginning without an end makes the logs that were read missing again. */
-function replaceLogs(step: CurrentStep, from: NodeId, contents: readonly EntryContent[]): void {
-  writeEntry(step, { kind: 'legacy', from, height: tipHeight(step.state), part: 'begin' }, null)
-  takeOver(step, from, contents)
-}
-
 /**
  * A log that cannot end the recovery is still cut, and may be the last copy of a released act: every log that counts may be lost or stale. So if
  * it continues the binding acts, they grow by its further acts. No end mark is written, so the log stays missing. Keeping an act that was never
@@ -221,13 +214,15 @@ function withoutActs(contents: readonly EntryContent[]): EntryContent[] {
 }
 
 /** Writes everything in one step and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
-function takeOver(step: CurrentStep, from: NodeId, contents: readonly EntryContent[]): void {
+function takeOver(step: CurrentStep, from: NodeId, contents: readonly EntryContent[], { replaces = false } = {}): void {
   const problem = contradiction(step, contents)
   if (problem !== null) {
     reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
     return
   }
   const mark = { kind: 'legacy', from, height: tipHeight(step.state) } as const
+  // A beginning without an end makes the logs that were read missing again.
+  if (replaces) writeEntry(step, { ...mark, part: 'begin' }, null)
   writeEntry(step, { ...mark, part: 'begin' }, null)
   // The tip may have risen since the first chunk.
   for (const content of contents) if (isOfUse(step, content)) takeEntry(step, content)

@@ -8,7 +8,7 @@ import type { MessageWithBlocks, PeerMessage, ProposalMessage } from '../../../f
 import { decodeStoredBlock } from '../../chain/codec/block.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { clusterLedBy } from './masters.ts'
-import { countsAsSlow } from './speed.ts'
+import { answersSlowly } from './speed.ts'
 import { standbysOf } from './traffic.ts'
 
 export interface NamingPorts {
@@ -95,17 +95,16 @@ export class BlockNames {
     return [...this.#sites.keys()].filter((other) => other !== node && this.#sites.get(other) === site)
   }
 
-  /** A proposal leaves when its block is held, so the proposer's standbys have the block. A slow one (SP4) would make the receiver's vote late. */
+  /** A proposal leaves when its block is held, so the proposer's standbys have the block. A slow holder would make the receiver's vote late. */
   #addHolders(message: ProposalMessage): ProposalMessage {
     const state = this.#ports.state()
     const { config, guard, log } = state
     const logged = log.bodies.get(message.proposal.block)?.logged ?? null
     if (message.proposal.cluster !== config.election.cluster || guard.role.kind !== 'leading' || logged === null)
       return message
-    const followers = [...guard.role.followers].flatMap(([node, { acked }]) =>
-      acked.index >= logged && !countsAsSlow(state, node) ? node : [],
-    )
-    const told = this.#withHolders.get(message) ?? { ...message, holders: [config.election.node, ...followers] }
+    const followers = [...guard.role.followers].flatMap(([node, { acked }]) => (acked.index >= logged ? node : []))
+    const holders = [config.election.node, ...followers].filter((node) => !answersSlowly(state, node))
+    const told = this.#withHolders.get(message) ?? { ...message, holders }
     this.#withHolders.set(message, told)
     this.noteHolders(told)
     return told

@@ -65,6 +65,12 @@ export function countsAsSlow(state: NodeState, node: NodeId): boolean {
   return (slownessNow(state, node) ?? lastingSlowness(state, node)) !== null
 }
 
+/** FL7: whether this node is slow for a node at its own site too. A late log may be due to the link between the sites, and an HSM delays no answer. */
+export function answersSlowly(state: NodeState, node: NodeId): boolean {
+  const part = (slownessNow(state, node) ?? lastingSlowness(state, node))?.part
+  return part !== undefined && part !== 'log' && part !== 'engine'
+}
+
 function hasLasted({ part, forMs }: SlowNode): boolean {
   return forMs >= PARTS[part].lastsMs
 }
