@@ -250,6 +250,16 @@ const END: readonly Mutant[] = [
   },
   {
     ...mutant(
+      'short-log-outranks',
+      'a short log that came first keeps out the log of the sync set',
+      'node/log/receive-log-transfer.ts',
+      'outranks(step.state, from, message, clean)',
+      'false',
+    ),
+    restoring: sceneSpec('shortLogFirst'),
+  },
+  {
+    ...mutant(
       'compacted-log-cut',
       'a returning master leads although an ordinary node has compacted entries that it lacks',
       'mastership/guard/returning.ts',

@@ -219,4 +219,12 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     "siteSilence?.level === 'cut' && siteSilence.nodes.includes(node)",
     'false',
   ),
+  shownIn(
+    'masterWithoutSession',
+    'waits-for-master-without-session',
+    'a standby leaves it to an unfit master without a session to add a fit node',
+    'node/peers/fitness.ts',
+    '(missesMaster || onlyThisCanAdd)',
+    'missesMaster',
+  ),
 ]

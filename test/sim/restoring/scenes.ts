@@ -27,7 +27,14 @@ export interface Scene {
   /** Replaces fields of `sceneSpec`. */
   readonly spec?: Pick<
     Partial<RunSpec>,
-    'durability' | 'loadEveryMs' | 'logHeightsKept' | 'sliceMs' | 'records' | 'crossingMs'
+    | 'durability'
+    | 'loadEveryMs'
+    | 'logHeightsKept'
+    | 'sliceMs'
+    | 'records'
+    | 'crossingMs'
+    | 'recoverAfterMs'
+    | 'unnamedBlockBytes'
   >
   readonly play: (play: Play) => void
 }
@@ -553,6 +560,20 @@ export const SCENES = {
       play.forbid('PL4 a broken node gets one trial', 110_000, () => play.master === master)
       deciding.operate({ act: 'clear', node: master.node })
       play.demand('PL4 a cleared node is master again', () => play.master === master)
+    },
+  },
+  masterWithoutSession: {
+    title: '[SP2, RG12] a standby takes over from an unfit master without a session, to add the only fit node',
+    network: [2, 3],
+    spec: { loadEveryMs: 1e9 },
+    play(play) {
+      const { world, master, standby, hosts } = play
+      const fit = hosts.find((host) => host !== master && host !== standby)!
+      for (const own of [master, standby]) for (const { node } of world.nodesOf('c2')) world.cut(own.node, node)
+      world.cutEdge(master.node)
+      world.submit(fit.node, 'waiting')
+      play.demand('SP2 the mastership reaches the fit node', () => play.master === fit, 20_000)
+      play.demandVote('the chain runs')
     },
   },
   ...SHORT_WAIT_SCENES,

@@ -1,11 +1,13 @@
-/** FL9, FL10, GU2, EL14, SP2: fixed scripts for four members of two nodes. The masters of c1 and c2 are at site x, the others at y, and each standby at the other site. */
+/** FL7, FL9, FL10, GU2, EL14, SP2: fixed scripts for four members of two nodes. The masters of c1 and c2 are at site x, the others at y, and each standby at the other site. */
 import type { Height } from '@baton/shared/base/ids'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { doubtsMaster } from '@baton/shared/core/node/peers/doubt'
+import { countsAsSlow } from '@baton/shared/core/node/peers/speed'
 import type { Vote } from '@baton/shared/formats/votes/messages'
 import { unsettled } from '../../support/world/checks.ts'
 import { certificateIn } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
+import { Links } from '../../support/world/links.ts'
 import { putTransaction } from '../../support/world/transactions.ts'
 import { miscounting } from '../faults/miscounting.ts'
 import type { Play } from './play.ts'
@@ -196,6 +198,20 @@ export const SHORT_WAIT_SCENES = {
     },
     DISTANT,
   ),
+  slowHolder: scene(
+    '[FL7, SP4] a proposer names its standby as a holder of a block, but not while that is slow',
+    (play) => {
+      const { world, master, standby } = play
+      // The chain then waits for the slow cluster.
+      play.kill(world.nodesOf('c4'))
+      world.moves.measure()
+      play.demand('FL7 a standby is a holder', holdersAre(play, [master, standby]), 0)
+      standby.slowness = { ...standby.slowness, linkMs: 60 }
+      play.demand('the standby counts as slow', () => countsAsSlow(master.state, standby.node), 15_000)
+      play.demand('FL7 a slow standby is no holder', holdersAre(play, [master]), 0)
+    },
+    { unnamedBlockBytes: 0 },
+  ),
   darkSite: scene('[EL14] the arbiter replaces a master at a dark site sooner than a silent one', (play) => {
     const { standby } = play
     split(play)
@@ -271,6 +287,27 @@ function votesOfWrites(play: Play, beforeEach = () => {}): readonly SentVote[] {
   }
   play.demand('the master has voted', () => votes.length > 0, 0)
   return votes
+}
+
+/** Writes until the first master proposes. The result says whether its proposal lists just these holders. */
+function holdersAre(play: Play, holders: readonly Host[]): () => boolean {
+  const { master } = play
+  const { send } = Links.prototype
+  let listed: readonly string[] | undefined
+  Links.prototype.send = function (from, to, message) {
+    const inner = message.t === 'named' ? message.message : message
+    if (from === master && inner.t === 'proposal') listed ??= inner.holders
+    return send.call(this, from, to, message)
+  }
+  try {
+    for (let writes = 0; writes < 8 && listed === undefined; writes++)
+      play.demand('the chain runs', writeAt(play, master))
+  } finally {
+    Links.prototype.send = send
+  }
+  // So the proposal has waited for its acknowledgement.
+  play.demand('the standby keeps its place', () => play.registry.syncSet.length === 2, 0)
+  return () => `${listed}` === `${holders.map(({ node }) => node)}`
 }
 
 function demandCopies(play: Play, votes: readonly SentVote[]): void {

@@ -1,4 +1,6 @@
 /** RG2, RG13: fixed scripts in which the registry and the whole sync set have forgotten something, and one other party has not. */
+import type { Height, Round } from '@baton/shared/base/ids'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { votersNow, votersOf } from '@baton/shared/core/node/voters'
 import type { Host } from '../../support/world/host.ts'
@@ -384,6 +386,50 @@ export const STALE_SCENES = {
       play.demand('the log is handed over', () => hasRaised(ordinary, 'legacy-handed-over'))
       const isKept = () => lost.every((act) => actsOf(play.master).includes(act))
       play.demand('RC3 no vote is cut unread', isKept, 0)
+    },
+  },
+  shortLogFirst: {
+    title:
+      '[RC3] the log of the sync set replaces the short log of a recovering master, which has an unreleased proposal',
+    network: [2, 2],
+    spec: { loadEveryMs: 1e9, recoverAfterMs: 2_000 },
+    play(play) {
+      const { world, master: old, standby: current, cluster } = play
+      const actsOf = ({ disk }: Host) => [...actsIn(cluster, disk.entries).keys()]
+      const hasTurn = ({ state } = old) =>
+        proposer(votersNow(state), (tipHeight(state) + 1) as Height, 0 as Round) === cluster
+      do {
+        play.demandVote('the chain runs')
+        play.run(100)
+      } while (!hasTurn())
+      play.kill(otherHosts(play))
+      world.clog(old.node, current.node)
+      const before = actsOf(old)
+      world.submit(old.node, 'unreleased')
+      play.demand('the master proposes', () => actsOf(old).some((act) => !before.includes(act)), 200)
+      const copy = old.disk.copy()
+      play.kill([old])
+      world.mend(old.node, current.node)
+      play.demand('a failover works', () => play.master === current)
+      world.submit(current.node, 'released')
+      play.start([old])
+      play.demand('the member votes alone', () => play.isWhole() && play.hosts.every(hasOpenVote))
+      play.run(1_000)
+      play.kill()
+      old.putBack(copy)
+      const released = actsOf(current).filter((act) => !actsOf(old).includes(act))
+      const unreleased = actsOf(old).filter((act) => !actsOf(current).includes(act))
+      play.demand('each log has an act that the other lacks', () => released.length > 0 && unreleased.length > 0, 0)
+      play.start([old])
+      play.demand('the old disk recovers', () => isLeading(old.state) && old.state.recovery !== null)
+      play.run(300)
+      play.start([current])
+      play.demand('the log is handed over', () => hasRaised(current, 'legacy-handed-over'), 5_000)
+      play.demand(
+        'RC3 a short log keeps out no current one',
+        () => released.every((act) => actsOf(old).includes(act)),
+        0,
+      )
     },
   },
 } satisfies Record<string, Scene>

@@ -1,4 +1,13 @@
-import { type ClusterId, type Height, type LogIndex, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import {
+  type ClusterId,
+  type Hash,
+  type Height,
+  type LogIndex,
+  type NodeId,
+  sameToken,
+  type Token,
+} from '@baton/shared/base/ids'
+import { NO_FACTS } from '@baton/shared/core/node/facts'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import { learnedAt } from '@baton/shared/core/node/peers/screen'
 import { bindingActs, isWhole, logsRead } from '@baton/shared/core/node/recovery/binding-acts'
@@ -10,6 +19,7 @@ import type { LastClean } from '@baton/shared/formats/registry-view'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
+import { blockOf } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
 import {
   actsUnder,
@@ -345,27 +355,45 @@ test('[RC3] two nodes transfer their logs at the same time without restarting ea
   expect(show('c1-n1' as NodeId, 'last')).toBe(true)
 })
 
+/** A prevote for no block in this round, or for the block that is named. */
+type Prevote = number | { readonly round: number; readonly block: Hash }
+
+/** The step in which a recovering master gets a log with these prevotes. */
+function offerLog(
+  world: World,
+  host: Host,
+  state: NodeState,
+  from: NodeId,
+  lastToken: Token,
+  prevotes: readonly Prevote[],
+) {
+  const { last, token } = state.guard
+  const { height } = state.chain.tip
+  const entries = prevotes.map((prevote, at) => {
+    const { round, block } = typeof prevote === 'number' ? { round: prevote, block: null } : prevote
+    const body = encodeContent({
+      kind: 'vote',
+      height: (height + 1) as Height,
+      round: round as never,
+      type: 'prevote',
+      block,
+    })
+    const index = (last.index + 1 + at) as LogIndex
+    return { index, token: lastToken, kind: 'vote', body, previous: last.hash, hash: last.hash }
+  })
+  const offer = { t: 'legacy', token, crossed: null, lastToken, height, after: last }
+  const message = { ...offer, entries, first: true, last: true } as LogTransfer
+  const linked = nodeStep(state, { kind: 'link', peer: from, cluster: host.cluster, up: true }, contextOf(world, host))
+  return nodeStep(linked.state, { kind: 'peer', from, message }, contextOf(world, host))
+}
+
 /** A recovering master, and its state after it gets a log with prevotes in these rounds. */
 function showingLogs() {
-  const { world, height } = unseenPrecommit()
+  const { world } = unseenPrecommit()
   const host = recovers(world, 'c1-n3')
   world.run(500)
-  const show = (state: NodeState, from: NodeId, ...rounds: number[]) => {
-    const { last, token } = state.guard
-    const entries = rounds.map((round, at) => {
-      const body = encodeContent({ kind: 'vote', height, round: round as never, type: 'prevote', block: null })
-      const index = (last.index + 1 + at) as LogIndex
-      return { index, token: epoch(1), kind: 'vote', body, previous: last.hash, hash: last.hash }
-    })
-    const offer = { t: 'legacy', token, crossed: null, lastToken: epoch(1), height: height - 1, after: last }
-    const message = { ...offer, entries, first: true, last: true } as LogTransfer
-    const linked = nodeStep(
-      state,
-      { kind: 'link', peer: from, cluster: host.cluster, up: true },
-      contextOf(world, host),
-    )
-    return nodeStep(linked.state, { kind: 'peer', from, message }, contextOf(world, host)).state
-  }
+  const show = (state: NodeState, from: NodeId, ...rounds: number[]) =>
+    offerLog(world, host, state, from, epoch(1), rounds).state
   return { host, show }
 }
 
@@ -391,28 +419,81 @@ test('[RC3] of two logs that each have an act which the other lacks, the second 
   expect(second(5, 7)).toEqual({ missing: ['c1-n2'], binding: [5, 6] })
 })
 
-/** The logs that are missing and the rounds that bind, after these logs have arrived. The arbiter has found the log of c1-n1 short. */
-function besideShortLog(mark: Partial<LastClean>, ...logs: [string, ...number[]][]) {
-  const { host, show } = showingLogs()
-  const { election } = host.state
-  const nodes = { syncSet: ['c1-n2' as NodeId], short: ['c1-n1' as NodeId] }
-  const lastClean = { ...election.view!.lastClean!, ...nodes, ...mark }
-  const marked: NodeState = { ...host.state, election: { ...election, view: { ...election.view!, lastClean } } }
-  const state = logs.reduce((before, [from, ...rounds]) => show(before, from as NodeId, ...rounds), marked)
-  return { missing: missingLogs(state), binding: bindingActs(state).map(({ content }) => content.round) }
+interface OfferedLog {
+  readonly from: string
+  readonly prevotes: readonly Prevote[]
+  /** Default: the last clean epoch. */
+  readonly endsIn?: number
+}
+
+const SHORT: OfferedLog = { from: 'c1-n1', prevotes: [5, 6] }
+const CURRENT: OfferedLog = { from: 'c1-n2', prevotes: [5, 7] }
+const SHORT_BINDS = { missing: ['c1-n2'], binding: [5, 6], released: true }
+
+/** A master that recovers from epoch 2. The arbiter has found the log of c1-n1 short. */
+function besideShortLog(mark: Partial<LastClean> = {}, clusters = 4) {
+  const world = worldToRecover({ clusters })
+  world.host('c1-n1').feed({ kind: 'resign', to: null, leaving: false })
+  world.run(500)
+  killCluster(world, 'c4')
+  loseSyncSet(world)
+  // RG6: no other member can report that the sync set is silent.
+  if (clusters === 1)
+    world.authorities.get(world.host('c1-n1').cluster)!.operate({ act: 'fence', nodes: ['c1-n1', 'c1-n2'] as NodeId[] })
+  const host = recovers(world, 'c1-n3')
+  world.run(500)
+  const { election, guard, log, chain } = host.state
+  expect([election.view!.lastClean!.token, guard.token]).toMatchObject([epoch(2), epoch(3)])
+  const lastClean = { token: epoch(2), syncSet: ['c1-n2' as NodeId], short: ['c1-n1' as NodeId], ...mark }
+  // A vote may name this block.
+  const block = blockOf(host.store.block(chain.tip.height)!.bytes)
+  const bodies = new Map(log.bodies).set(block.hash, { block, facts: NO_FACTS, logged: guard.last.index })
+  const marked: NodeState = {
+    ...host.state,
+    log: { ...log, bodies },
+    election: { ...election, view: { ...election.view!, lastClean } },
+  }
+  const offer = (state: NodeState, { from, prevotes, endsIn = 2 }: OfferedLog) =>
+    offerLog(world, host, state, from as NodeId, epoch(endsIn), prevotes)
+  /** The logs that are then missing, the rounds that bind, and whether the second sender may cut its log at once. */
+  const after = (first: OfferedLog, second: OfferedLog) => {
+    const { state, send } = offer(offer(marked, first).state, second)
+    return {
+      missing: missingLogs(state),
+      binding: bindingActs(state).map(({ content }) => content.round),
+      released: send.some(
+        (one) => one.kind === 'peer' && one.to === second.from && one.message.t === 'legacyAck' && one.message.done,
+      ),
+    }
+  }
+  return { after, known: block.hash, unknown: guard.last.hash }
 }
 
 test('[RC3] a short log that came first does not keep out a log of the sync set that differs from it, and is then missing', () => {
-  expect(besideShortLog({}, ['c1-n1', 5, 6], ['c1-n2', 5, 7])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
-  expect(besideShortLog({}, ['c1-n2', 5, 7], ['c1-n1', 5, 6])).toEqual({ missing: ['c1-n1'], binding: [5, 7] })
+  const { after } = besideShortLog()
+  expect(after(SHORT, CURRENT)).toMatchObject({ missing: ['c1-n1'], binding: [5, 7] })
+  expect(after(CURRENT, SHORT)).toMatchObject({ missing: ['c1-n1'], binding: [5, 7] })
 })
 
-test.each([
-  // The logs end in epoch 1, and the recovery has epoch 2.
-  ['ends before the last clean epoch', { token: epoch(1.5) }],
-  ['allows no fallback', { needsAll: true }],
-] as const)('[RC3] a log of the sync set that %s does not replace a short log', (_, mark) => {
-  expect(besideShortLog(mark, ['c1-n1', 5, 6], ['c1-n2', 5, 7])).toEqual({ missing: ['c1-n2'], binding: [5, 6] })
+test('[RC3] a log of the sync set that ends before the last clean epoch does not replace a short log', () => {
+  expect(besideShortLog().after(SHORT, { ...CURRENT, endsIn: 1 })).toEqual(SHORT_BINDS)
+})
+
+test('[RC3] a log of the sync set that allows no fallback does not replace a short log', () => {
+  expect(besideShortLog({ needsAll: true }).after(SHORT, CURRENT)).toEqual(SHORT_BINDS)
+})
+
+test('[RC3] in the only member, which has no witnesses, a log of the sync set does not replace a short log', () => {
+  expect(besideShortLog({}, 1).after(SHORT, CURRENT)).toEqual(SHORT_BINDS)
+})
+
+test('[RC3 GU7] a log of the sync set that contradicts itself replaces no short log, and its sender keeps it', () => {
+  const { after, known, unknown } = besideShortLog()
+  const kept = { ...SHORT_BINDS, released: false }
+  const withVoteFor = (block: Hash, round: number) => after(SHORT, { ...CURRENT, prevotes: [5, 7, { round, block }] })
+  expect(withVoteFor(known, 8)).toMatchObject({ binding: [5, 7, 8] })
+  expect(withVoteFor(known, 7), 'two votes in one round').toEqual(kept)
+  expect(withVoteFor(unknown, 8), 'a vote without its block').toEqual(kept)
 })
 
 function epoch(number: number): Token {

@@ -1,6 +1,6 @@
 /** A master that lacks messages asks for them, whatever other nodes say about themselves. */
 
-import type { Height, Round } from '@baton/shared/base/ids'
+import type { ClusterId, Height, Ms, Round } from '@baton/shared/base/ids'
 import { repairMs } from '@baton/shared/core/node/heights/height'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { expect, test } from 'vitest'
@@ -34,4 +34,20 @@ test('[NW1, RG6] a master asks less often with each round, but five times within
     consensus: { ...master.state.consensus, round: round as Round },
   })
   expect([0, 3, 20].map((round) => repairMs(inRound(round), 'repairAgain'))).toEqual([250, 1_000, 2_000])
+})
+
+test('[NW1, RG6] a master asks five times within the shortest recoverAfter of any member', () => {
+  const world = settledWorld({ clusters: 2, nodes: 2, policy: { recoverAfterMs: 30_000 } })
+  const master = world.host('c1-n1')
+  world.submit(master.node, 'key')
+  expect(world.run(1_000, () => master.state.consensus.kind === 'running')).toBe(true)
+  const { config, consensus } = master.state
+  const waitIf = (cluster: string, recoverAfterMs: number) => {
+    const known = config.policies.get(cluster as ClusterId)!
+    const policy = { ...known.policy, recoverAfterMs: recoverAfterMs as Ms }
+    const policies = new Map(config.policies).set(cluster as ClusterId, { ...known, policy })
+    const state = { ...master.state, config: { ...config, policies }, consensus: { ...consensus, round: 99 as Round } }
+    return repairMs(state, 'repairAgain')
+  }
+  expect([waitIf('c1', 5_000), waitIf('c2', 5_000), waitIf('c2', 60_000)]).toEqual([1_000, 1_000, 6_000])
 })

@@ -65,6 +65,17 @@ test.each(WITNESS_DOUBTS)('[RC3, PV2] `acts` carries that its sender is %s, but 
   expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.acts))
 })
 
+test('[SP2, PV2] `fitness` carries that its sender has no session, but not to a node of 0.6.0', () => {
+  const message = { ...PEER_SAMPLES.fitness, lacksSession: true } as const
+  expect(decodePeer(encodePeerAs(11, message)!, 11)).toEqual({ ok: true, message })
+  expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.fitness))
+})
+
+test('[SP2] `fitness` has only one form for a sender with a session', () => {
+  expect(decodePeer(encodeCanonical([...fieldsOf('fitness'), true]))).toMatchObject({ ok: true })
+  expect(decodePeer(encodeCanonical([...fieldsOf('fitness'), false]))).toMatchObject(MALFORMED)
+})
+
 test('[PV2] no frame is read in a version that this program does not speak', () => {
   for (const version of [PEER_PROTOCOL.min - 1, PEER_PROTOCOL.max + 1])
     expect(() => decodePeer(encodePeer(PEER_SAMPLES.wantActs), version)).toThrow('was never agreed')

@@ -1,8 +1,13 @@
 /** PL1: masters that run and deliver badly, in the simulator's world. */
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import { beginStep } from '@baton/shared/core/node/current-step'
+import { tellLateVotes } from '@baton/shared/core/node/delivery/arrivals'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
+import { contextOf } from '../../support/world/context.ts'
+import { NOTHING_MEASURED } from '../../support/world/gauges.ts'
 import { Links } from '../../support/world/links.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { Random } from '../../support/world/random.ts'
@@ -161,6 +166,24 @@ test('[PL1, GU2] a slow ping makes no vote late that a standby has passed on', (
   onTestFinished(() => spy.mockRestore())
   world.run(10_000)
   expect([extraMs, errorsOf(world)]).toEqual([0, []])
+})
+
+test('[PL1, GU2] the time that a standby has saved is added to a wait, but none for a vote that another member repeats', () => {
+  const world = settledWorld({ clusters: 3, nodes: 2, codec: false })
+  const host = world.host('c1-n1')
+  const [own, late] = [host.cluster, 'c2' as ClusterId]
+  const { token } = world.masterOf(late)!.state.guard
+  const usualTripsMs = new Map([...world.hosts.keys()].map((node) => [node as NodeId, node === 'c2-n1' ? 210 : 10]))
+  const toldMs = (from: string) => {
+    const wait = { ms: 400, from: from as NodeId, type: 'prevote', proposer: own, opener: own } as const
+    const arrivals = new Map([[late, { token, awaited: null, waits: Array(8).fill(wait), isFresh: true }]])
+    const step = beginStep({ ...host.state, delivery: { ...host.state.delivery, arrivals } }, contextOf(world, host))
+    tellLateVotes(step, { ...NOTHING_MEASURED, usualTripsMs })
+    return step.send.flatMap((one) =>
+      one.kind === 'peer' && one.to === 'c2-n2' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
+    )
+  }
+  expect(['c2-n1', 'c2-n2', 'c3-n1'].map(toldMs)).toEqual([[400], [500], [400]])
 })
 
 test('[PL1] a master whose narrow line delays only its own blocks is replaced within 30 s', () => {

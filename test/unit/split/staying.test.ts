@@ -69,6 +69,37 @@ describe('a master that does not reach the only fit node of its cluster', () => 
   })
 })
 
+describe('a master without a session, which like its standby does not reach the other member', () => {
+  function cutOff(withoutSession: readonly string[]) {
+    const { world, judge } = judged({ clusters: 2, nodes: 3, durability: 'required' })
+    const syncSet = syncSetOf(world, 'c1')
+    expect(syncSet).toEqual(['c1-n1', 'c1-n2'])
+    judge.strike((wreck) => {
+      wreck.breakLinks('silent', (a, b) => syncSet.includes(a.node) && b.cluster !== 'c1')
+      wreck.cutFromControlPlane(
+        withoutSession.map((node) => world.host(node)),
+        true,
+      )
+    })
+    return { world, judge }
+  }
+
+  test('[SP2, RG12] passes the mastership through that standby to a fit node, although that node hears the master', () => {
+    const { world } = cutOff(['c1-n1'])
+    expect(world.run(20_000, () => world.masterOf('c1')?.node === 'c1-n3')).toBe(true)
+    const { id } = world.submit('c2-n1', 'key')
+    expect(world.run(5_000, () => world.acknowledged.has(id))).toBe(true)
+    expect([epochOf(world, 'c1'), epochOf(world, 'c2'), violations(world)]).toEqual([3, 1, []])
+  })
+
+  test('[SP2, RG12] stays if that standby has no session either', () => {
+    const { world, judge } = cutOff(['c1-n1', 'c1-n2'])
+    judge.run(20_000)
+    expect(world.masterOf('c1')!.node).toBe('c1-n1')
+    expect([epochOf(world, 'c1'), epochOf(world, 'c2'), violations(world)]).toEqual([1, 1, []])
+  })
+})
+
 test('[SP2] moves that could cross take turns: own arbiters whose sites are parted only between members', () => {
   const { judge } = judged({ nodes: 3, majorities: 4 })
   judge.strike((wreck) => wreck.breakLinks('silent', (a, b) => a.site !== b.site && a.cluster !== b.cluster))
