@@ -1,5 +1,7 @@
 /** The round trip of a connection: the fastest of its latest answers. A queue or a busy process only ever adds time, so it is not taken for distance. */
 
+import type { UsualTrip } from '@baton/shared/formats/speed'
+
 /** With fewer answers than `least`, all may have been late. */
 const ANSWERS = { least: 3, kept: 16 }
 
@@ -19,10 +21,13 @@ export class RoundTrip {
     return this.#answersMs.length < ANSWERS.least ? null : Math.min(...this.#answersMs.slice(-answers))
   }
 
-  /** PL1: with what lost packets and queues add. */
-  get usualMs(): number {
+  get usual(): UsualTrip {
     const last = this.#answersMs.slice(-PINGS)
-    return last.reduce((sum, ms) => sum + ms, 0) / Math.max(1, last.length)
+    const medianMs = last.toSorted((a, b) => a - b)[PINGS / 2 - 1]!
+    return {
+      meanMs: last.reduce((sum, ms) => sum + ms, 0) / Math.max(1, last.length),
+      lastingMs: last.length < PINGS ? 0 : Math.min(medianMs, last.at(-1)!),
+    }
   }
 
   /** An answer has come `ms` after its question. */

@@ -15,3 +15,12 @@ export type Speed = { readonly [Part in SpeedPart]: number | null }
 
 /** Of a node that has said nothing yet. It may still take over from a master whose HSM is slow. */
 export const UNTOLD_SPEED: Speed = { disk: null, processor: null, members: null, master: null, engine: 0 }
+
+/** PL1: the last pings of a link, with what lost packets and queues add. */
+export interface UsualTrip {
+  readonly meanMs: number
+  /** Their median, or the latest if that is lower, so that neither a single stall nor one that is over shows. 0 while the link is new. */
+  readonly lastingMs: number
+}
+
+export const NO_TRIP: UsualTrip = { meanMs: 0, lastingMs: 0 }

@@ -168,22 +168,28 @@ test('[PL1, GU2] a slow ping makes no vote late that a standby has passed on', (
   expect([extraMs, errorsOf(world)]).toEqual([0, []])
 })
 
-test('[PL1, GU2] the time that a standby has saved is added to a wait, but none for a vote that another member repeats', () => {
+test('[PL1, GU2] the time that a standby has saved is added to a wait once, but none for a vote that another member repeats', () => {
   const world = settledWorld({ clusters: 3, nodes: 2, codec: false })
   const host = world.host('c1-n1')
   const [own, late] = [host.cluster, 'c2' as ClusterId]
   const { token } = world.masterOf(late)!.state.guard
-  const usualTripsMs = new Map([...world.hosts.keys()].map((node) => [node as NodeId, node === 'c2-n1' ? 210 : 10]))
+  const tripTo = (node: string) =>
+    node === 'c2-n1' ? { meanMs: 900, lastingMs: 1_010 } : { meanMs: 30, lastingMs: 10 }
+  const usualTrips = new Map([...world.hosts.keys()].map((node) => [node as NodeId, tripTo(node)]))
   const toldMs = (from: string) => {
     const wait = { ms: 400, from: from as NodeId, type: 'prevote', proposer: own, opener: own } as const
     const arrivals = new Map([[late, { token, awaited: null, waits: Array(8).fill(wait), isFresh: true }]])
     const step = beginStep({ ...host.state, delivery: { ...host.state.delivery, arrivals } }, contextOf(world, host))
-    tellLateVotes(step, { ...NOTHING_MEASURED, usualTripsMs })
+    for (const _look of [1, 2]) tellLateVotes(step, { ...NOTHING_MEASURED, usualTrips })
     return step.send.flatMap((one) =>
       one.kind === 'peer' && one.to === 'c2-n2' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
     )
   }
-  expect(['c2-n1', 'c2-n2', 'c3-n1'].map(toldMs)).toEqual([[400], [500], [400]])
+  expect(['c2-n1', 'c2-n2', 'c3-n1'].map(toldMs)).toEqual([
+    [400, 400],
+    [900, 900],
+    [400, 400],
+  ])
 })
 
 test('[PL1] a master whose narrow line delays only its own blocks is replaced within 30 s', () => {

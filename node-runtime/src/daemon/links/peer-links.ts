@@ -8,6 +8,7 @@ import type { LinkObjection } from '@baton/shared/core/membership/links'
 import type { KnockResult } from '@baton/shared/core/node/io'
 import type { LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import { NO_TRIP, type UsualTrip } from '@baton/shared/formats/speed'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import type { NodeCertificate } from '@baton/shared/formats/statements/types'
 import type { Trust } from '@baton/shared/trust/authority-keys'
@@ -81,8 +82,7 @@ export interface TlsLinks extends PeerLinks {
   answering(): Promise<readonly LinkedPeer[]>
   /** ID9: call it after a stall of this process. Nothing is sent on a link until its other side has confirmed the link. */
   confirm(): void
-  /** PL1: the mean of the last pings; 0 without any. */
-  usualTripMs(to: NodeId): number
+  usualTrip(to: NodeId): UsualTrip
 }
 
 export function peerLinks(options: PeerLinksOptions): TlsLinks {
@@ -228,8 +228,8 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.get(to)?.roundTripMs(pings) ?? null
   }
 
-  usualTripMs(to: NodeId): number {
-    return this.#links.get(to)?.usualTripMs() ?? 0
+  usualTrip(to: NodeId): UsualTrip {
+    return this.#links.get(to)?.usualTrip() ?? NO_TRIP
   }
 
   isOpen(to: NodeId): boolean {

@@ -33,7 +33,7 @@ export function measureSpeed(
       const ms = links.roundTripMs(peer, PINGS)
       return ms === null ? [] : [[peer, ms] as const]
     })
-    const usual = roundTrips.map(([peer, ms]) => [peer, Math.max(ms, links.usualTripMs(peer))] as const)
+    const usual = roundTrips.map(([peer, ms]) => [peer, Math.max(ms, links.usualTrip(peer).meanMs)] as const)
     node.enqueue({ kind: 'roundTrips', ms: new Map(usual) })
     node.enqueue({
       kind: 'measured',
@@ -41,7 +41,7 @@ export function measureSpeed(
       processorMs: processor.takeMs(),
       lateMs: node.lateness.ms(node.clock.now()),
       roundTripsMs: new Map(roundTrips),
-      usualTripsMs: new Map(peers.map((peer) => [peer.node, links.usualTripMs(peer.node)])),
+      usualTrips: new Map(peers.map((peer) => [peer.node, links.usualTrip(peer.node)])),
       isSignerSlow: engine.isSignerSlow(),
       isFull: isFull(node.config.node),
       unserved: unserved(),

@@ -107,3 +107,14 @@ test('[EL1] a silent peer counts as unheard before its link is closed, and an id
   wire.cut('there', 'back')
   await expect.poll(() => [...seen].slice(1)).toEqual(['open true, heard false', 'open false, heard false'])
 })
+
+test.each([
+  ['a new link', [600, 600, 600], 0],
+  ['a single stall', [10, 10, 10, 10, 10, 1_500], 10],
+  ['a queue that is gone', [10, 600, 600, 600, 600, 10], 10],
+  ['a line that loses most packets', [210, 410, 10, 210, 410, 210], 210],
+])('[PL1] only a delay that lasts counts against a master: %s', (_, answersMs, lastingMs) => {
+  const trip = new RoundTrip()
+  for (const ms of answersMs) trip.answered(ms)
+  expect(trip.usual.lastingMs).toBe(lastingMs)
+})

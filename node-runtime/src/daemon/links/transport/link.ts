@@ -3,6 +3,7 @@ import type { TLSSocket } from 'node:tls'
 import { assert } from '@baton/shared/base/assert'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { Lane, LinkWidth, Traffic } from '@baton/shared/formats/peer-messages'
+import type { UsualTrip } from '@baton/shared/formats/speed'
 import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
 import { Flow } from '@baton/shared/wire/flow'
 import type { LinkCloseReason, LinkedPeer } from '@baton/shared/wire/peer-links'
@@ -161,8 +162,8 @@ export class Link {
     return this.#flow.width
   }
 
-  usualTripMs(): number {
-    return this.#roundTrip.usualMs
+  usualTrip(): UsualTrip {
+    return this.#roundTrip.usual
   }
 
   roundTripMs(pings?: number): number | null {

@@ -126,15 +126,19 @@ function sum(figures: readonly number[]): number {
 }
 
 /** Called at each look. While the chain stands, every member is told, because it may stand for a wrong result. */
-export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): void {
+export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void {
   const { state } = step
   const { now } = step.context
   const { consensus, heights, chain, delivery, peers } = state
   if (delivery.arrivals.size === 0) return
-  const arrivals = isLeading(state) ? ofPresentMasters(state, now) : []
+  const present = isLeading(state) ? ofPresentMasters(state, now) : []
+  const arrivals = present.map(([cluster, one]) => [cluster, asDirect(state, cluster, one, usualTrips)] as const)
   setDelivery(step, { arrivals: new Map(arrivals.map(([cluster, one]) => [cluster, { ...one, isFresh: false }])) })
-  const direct = arrivals.map(([cluster, one]) => [cluster, asDirect(state, cluster, one, usualTripsMs)] as const)
-  const figures = direct.map(([cluster, one]) => ({ cluster, token: one.token, ...figureOf(state, cluster, one, now) }))
+  const figures = arrivals.map(([cluster, one]) => ({
+    cluster,
+    token: one.token,
+    ...figureOf(state, cluster, one, now),
+  }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
   // Over its own slow line, every vote is late.
   const hasSlowLine = peers.speeds.slow.get(state.config.election.node)?.part === 'members'
@@ -142,12 +146,12 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
   if (stands && isLeading(state)) tellResult(step, tipHeight(state), chain.tip.result)
   for (const { cluster, token, lateMs, isFresh } of figures) {
     if (lateMs < LIMITS.slowLeastMs && !stands) continue
-    const others = direct.flatMap(([other, one]) =>
+    const others = arrivals.flatMap(([other, one]) =>
       other === cluster ? [] : figureOf(state, other, without(cluster, one), now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
     // If the lines to all nodes of that member are bad, another master there would be as late.
-    const trips = [...peers.links].flatMap(([peer, of]) => (of === cluster ? (usualTripsMs.get(peer) ?? 0) : []))
+    const trips = [...peers.links].flatMap(([peer, of]) => (of === cluster ? (usualTrips.get(peer)?.meanMs ?? 0) : []))
     const standsOut =
       isFresh &&
       !hasSlowLine &&
@@ -165,16 +169,18 @@ export function tellLateVotes(step: CurrentStep, { usualTripsMs }: Measured): vo
 }
 
 /**
- * GU2: a vote that a standby has passed on hides the line of its master, which still delays all else. So the time that it has saved is added. That at most
- * doubles a wait, so a slow ping alone makes no vote late.
+ * GU2: a vote that a standby has passed on hides the line of its master, which still delays all else. So the time that it has saved is added, at the first
+ * look after the wait.
  */
-function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trips: Measured['usualTripsMs']): Arrivals {
-  const masterMs = trips.get(state.peers.masterships.get(cluster)!.node) ?? 0
-  const savedMs = (from: NodeId) =>
-    state.peers.links.get(from) === cluster ? Math.max(0, masterMs - (trips.get(from) ?? masterMs)) / 2 : 0
+function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trips: Measured['usualTrips']): Arrivals {
+  const masterMs = trips.get(state.peers.masterships.get(cluster)!.node)?.lastingMs ?? 0
+  const savedMs = (from: NodeId | null) =>
+    from !== null && state.peers.links.get(from) === cluster
+      ? Math.max(0, masterMs - (trips.get(from)?.lastingMs ?? masterMs)) / 2
+      : 0
   return {
     ...arrivals,
-    waits: arrivals.waits.map((wait) => ({ ...wait, ms: wait.ms + Math.min(wait.ms, savedMs(wait.from)) })),
+    waits: arrivals.waits.map((wait) => ({ ...wait, ms: wait.ms + savedMs(wait.from), from: null })),
   }
 }
 

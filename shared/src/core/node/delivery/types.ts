@@ -22,7 +22,8 @@ export interface Arrivals {
   /** The last waits, oldest first. */
   readonly waits: readonly (Pick<Awaited, 'type' | 'proposer' | 'opener'> & {
     readonly ms: number
-    readonly from: NodeId
+    /** Who has sent the vote. Null once a look has added the time that this node has saved. */
+    readonly from: NodeId | null
   })[]
   /** A wait has ended since the last look. */
   readonly isFresh: boolean
