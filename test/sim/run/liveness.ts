@@ -141,6 +141,7 @@ export function logsSuffice(world: World, { cluster, state: { config, recovery: 
     syncSet,
     short = [],
     needsAll,
+    needsWitnesses,
     unheard = [],
   } = (world.authorities.get(cluster)!.state.registry as FoundedRegistry).recovery!.lastClean
   const keepers = world.watch.assumption.provenKeepersOf(cluster)
@@ -152,11 +153,23 @@ export function logsSuffice(world: World, { cluster, state: { config, recovery: 
     config.signs === true ||
     votersOf(world)[0]!.some((voter) => voter !== cluster) ||
     syncSet.some((node) => isKept(node) && !unheard.includes(node))
+  const forgetful = clustersOf(world).filter((other) => other !== cluster && hasForgotten(world, other))
+  const isWitnessed = needsWitnesses !== true || tolerates(votersOf(world), forgetful)
   const isAllowed = recovery === 'automatic' && needsAll !== true && !maySignAlone && config.keepsRecords !== true
   // A log that has proven stale forbids the fallback. The true disks must bear the master out.
   const mayFallBack =
-    isAllowed && hasEvidence && !(own?.hasStaleLog && syncSet.some((node) => world.host(node).alive && !isKept(node)))
+    isAllowed &&
+    hasEvidence &&
+    isWitnessed &&
+    !(own?.hasStaleLog && syncSet.some((node) => world.host(node).alive && !isKept(node)))
   return syncSet.some(isKept) && (mayFallBack || [...syncSet, ...short].every(isKept))
+}
+
+/** RC3: a cluster that has lost a disk together with its registry is no witness for another one while it recovers. */
+function hasForgotten(world: World, cluster: ClusterId): boolean {
+  const { registry } = world.authorities.get(cluster)!.state
+  const mark = registry.status === 'founded' ? registry.recovery?.lastClean : undefined
+  return mark?.needsWitnesses === true || mark?.needsAll === true
 }
 
 function lacksHeir(world: World, cluster: ClusterId): boolean {
