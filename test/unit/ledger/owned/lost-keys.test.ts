@@ -1,5 +1,7 @@
 /** Alice is a client of c1 whose key is stolen, Bob is her new key, and c2 is a rival. */
 
+import { parseAccount } from '@baton/shared/base/codec/account'
+import { publicKeyBytes } from '@baton/shared/base/codec/public-key'
 import { toHex } from '@baton/shared/base/crypto/bytes'
 import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
@@ -10,6 +12,7 @@ import type { Receipt } from '@baton/shared/core/chain/types'
 import { readAsset, readBalance } from '@baton/shared/core/ledger/owned/assets'
 import { readGuarded } from '@baton/shared/core/ledger/owned/guardians'
 import { readOwnedRecord, readRecovery } from '@baton/shared/core/ledger/owned/owned-records'
+import { ed25519 } from '@noble/curves/ed25519.js'
 import { describe, expect, test } from 'vitest'
 import { expectGolden } from '../../../support/golden.ts'
 import { ALICE, BOB, C1, C2, CAROL, keyNumber, OWNER1, OWNER2, OWNER3, OWNERS, Scene } from './scene.ts'
@@ -274,6 +277,37 @@ describe('moves', () => {
     expect(bank.together(OWNERS, units)).toBe('ok')
     expect(readBalance(bank.view, BOB, undefined)).toBe(7)
   })
+
+  // Both keys differ from the example in docs/ledger/accounts.md in the first character.
+  test.each([
+    ['is a point of the curve', 'l1qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo', true],
+    ['is no point of the curve', '21qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo', false],
+  ])(
+    '[LE27, LE25] most members and the recovery bring back a payment to a mistyped key that %s',
+    (_, text, isPoint) => {
+      const typo = text as PublicKey
+      expect(ed25519.utils.isValidPublicKey(publicKeyBytes(typo))).toBe(isPoint)
+      expect(parseAccount(text)).toEqual({ ok: true, value: typo })
+      const bank = new Bank({ recovery: BANK_AND_NOTARY })
+      const holdings = (key: PublicKey) => [EUR, undefined].map((held) => readBalance(bank.view, key, held))
+      bank.sendFormat1(OWNER1, { kind: 'mint', to: ALICE, amount: 7 })
+      expect([bank.refusal(ALICE, pay(typo)), bank.refusal(OWNER1, admit(C1, typo))]).toEqual([null, null])
+      bank.does(ALICE, pay(typo), { kind: 'pay', to: typo, amount: 7 })
+      expect(holdings(typo)).toEqual([10, 7])
+
+      bank.does(OWNER1, admit(C1, typo))
+      expect(bank.tries(OWNER1, freeze(typo, BOB))).toBe('NOT_GUARDIAN')
+      expect(bank.together([OWNER1, OWNER2], entrust(typo, C1))).toBe('waits')
+      expect(bank.together(OWNERS, entrust(typo, C1))).toBe('ok')
+      bank.does(OWNER1, freeze(typo, BOB))
+      expect(bank.together([OWNER1, OWNER3], { ...MOVE_EUR, from: typo })).toBe('ok')
+      expect(bank.together(OWNERS, { kind: 'move-balance', from: typo, to: BOB })).toBe('ok')
+      expect([typo, BOB].map(holdings)).toEqual([
+        [0, 0],
+        [10, 7],
+      ])
+    },
+  )
 
   test('[LE27] in a record only the frozen writer is replaced, by its recovery or by enough other writers', () => {
     const named = new Bank()
