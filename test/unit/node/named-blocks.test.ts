@@ -1,7 +1,9 @@
 /** Whole networks at two sites: how often a large block crosses the wire, and what a bad neighbour or a missing link costs. */
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import type { Height } from '@baton/shared/base/ids'
+import type { Height, Instant, NodeId } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
+import type { Slowness } from '@baton/shared/core/mastership/placement/slow'
+import { BlockNames } from '@baton/shared/core/node/peers/block-names'
 import { NamedBlocks } from '@baton/shared/core/node/peers/named-blocks'
 import type { Body } from '@baton/shared/formats/named-blocks'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
@@ -189,6 +191,34 @@ test('[FL7] a master that keeps back the blocks of its log entries loses the lin
   expect(ports.endLink).not.toHaveBeenCalled()
   tick()
   expect(ports.endLink).toHaveBeenCalledExactlyOnceWith(from.node)
+})
+
+test('[FL7, SP4] a slow node is no holder, not even of its own proposal, unless only its log or its HSM is slow', () => {
+  const world = twoSites()
+  const shorten = vi.spyOn(BlockNames.prototype, 'shorten')
+  onTestFinished(() => shorten.mockRestore())
+  const proposed = () =>
+    shorten.mock.calls.find(([, message]) => message.t === 'proposal' && message.body.length >= RECORD_BYTES)
+  world.submit('c1-n1', 'k', 'v'.repeat(RECORD_BYTES))
+  expect(world.run(10_000, () => proposed() !== undefined)).toBe(true)
+  const [to, message] = proposed()!
+  if (message.t !== 'proposal') throw new Error('no proposal')
+  const { state, node: proposer } = world.host(`${message.proposal.cluster}-n1`)
+  const follower = world.host(`${message.proposal.cluster}-n2`).node
+
+  const holdersIfSlow = (node: NodeId, part: Slowness['part']) => {
+    const than = node === proposer ? follower : proposer
+    const lasting = { part, figure: 100, than, thanFigure: 1, isSevere: false, forMs: Infinity, seenAt: 0 as Instant }
+    const peers = { ...state.peers, speeds: { ...state.peers.speeds, slow: new Map([[node, lasting]]) } }
+    const ports = { state: () => ({ ...state, peers }), now: () => 0, hash: sha256, stored: () => null }
+    const sent = new BlockNames(ports, new Map()).shorten(to, message)
+    return sent.t === 'proposal' ? sent.holders : null
+  }
+  for (const part of ['log', 'engine'] as const)
+    expect(holdersIfSlow(follower, part), part).toEqual([proposer, follower])
+  for (const part of ['disk', 'processor', 'members', 'master'] as const)
+    expect(holdersIfSlow(follower, part), part).toEqual([proposer])
+  expect(holdersIfSlow(proposer, 'disk')).toEqual([follower])
 })
 
 test('[FL7] a small block travels in its messages', () => {
