@@ -82,12 +82,12 @@ export function playRetention(world: World, random: Random): RetentionCounts {
       return keepers.get(host)!
     })
     for (const keeper of present) {
-      if (runs(keeper) && keeper.role === 'archives' && random.chance(0.3)) archive(keeper)
-      if (runs(keeper) && keeper.role !== 'keeps') dropIfAllowed(world, keeper, random, counts)
+      if (runs(keeper.host) && keeper.role === 'archives' && random.chance(0.3)) archive(keeper)
+      if (runs(keeper.host) && keeper.role !== 'keeps') dropIfAllowed(world, keeper, random, counts)
       if (takesState(world, keeper)) counts.taken++
     }
     // The reports come last, so that they are one round old when a node acts on them.
-    for (const keeper of present.filter(runs)) receiveReports(world, keeper, [...keepers.values()])
+    for (const keeper of present) if (runs(keeper.host)) receiveReports(world, keeper, [...keepers.values()])
   }
   round()
   return counts
@@ -103,12 +103,12 @@ function drawSettings(random: Random): Settings {
   }
 }
 
-function runs({ host }: Keeper): boolean {
-  return host.alive && !host.frozen && isSound(host)
+function runs(host: Host): boolean {
+  return isAwakeAndHonest(host) && !host.miscounts && !host.hasMiscounted
 }
 
-function isSound({ traitor, miscounts, hasMiscounted }: Host): boolean {
-  return !traitor && !miscounts && !hasMiscounted
+function isAwakeAndHonest({ alive, frozen, traitor }: Host): boolean {
+  return alive && !frozen && !traitor
 }
 
 function processOf(keeper: Keeper): Process {
@@ -134,7 +134,7 @@ function receiveReports(world: World, keeper: Keeper, all: readonly Keeper[]): v
   const now = keeper.host.clock.now()
   for (const peer of all) {
     const { node, cluster, store } = peer.host
-    if (peer !== keeper && runs(peer) && world.flows(keeper.host, peer.host)) {
+    if (peer !== keeper && runs(peer.host) && world.flows(keeper.host, peer.host)) {
       known.record(node, cluster, reportOf(peer))
       const stored = peer.role === 'drops' ? [] : [{ from: firstBlock(store), to: store.tip() }]
       judge.linked(node, peer.archived === null ? stored : [...stored, peer.archived])
@@ -222,9 +222,9 @@ function drop(world: World, { host, keepMs, isFull }: Keeper, needed: number, ra
 /** Also a node that has miscounted: it has no other way to go on. */
 function takesState(world: World, keeper: Keeper): boolean {
   const { host } = keeper
-  if (!host.alive || host.frozen || host.traitor || host.committing) return false
+  if (!isAwakeAndHonest(host) || host.committing) return false
   const { tip } = host.disk
-  const ahead = world.presentHosts().filter((one) => one.alive && !one.frozen && isSound(one) && one.disk.tip > tip)
+  const ahead = world.presentHosts().filter((one) => runs(one) && one.disk.tip > tip)
   const donor = ahead.find((one) => one.disk.blocks.get((tip + 1) as Height) === undefined)
   keeper.waited = donor !== undefined && keeper.tip === tip ? keeper.waited + 1 : 0
   keeper.tip = tip
