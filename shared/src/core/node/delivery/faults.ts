@@ -79,7 +79,8 @@ export function lateVotes(
   // SP2 replaces a master that says itself that it cannot vote. An engine goes on without this network.
   const { fitness, ability } = saidBy(state, master)
   if ((isUnfit(fitness) || ability !== 'yes') && config.engine !== true) return null
-  const slow = slownessNow(state, master)
+  // Between rounds that fail, a narrow line is idle and looks good. So a slowness then counts until it is forgiven.
+  const slow = failsRounds(state) ? (state.peers.speeds.slow.get(master) ?? null) : slownessNow(state, master)
   const cause = slow === null ? '' : `; ${describeSlowness(master, slow)}`
   const lateMs = vouched(testimony, (word) => word.lateMs)
   // The master waits for its standbys, so a slow or silent one makes its votes late, too.
@@ -102,6 +103,12 @@ export function lateVotes(
   const stands = testimony.words.length >= testimony.needed
   const isUntimed = slow !== null && (testimony.isMissing || stands || slow.part === 'engine')
   return isUntimed ? { error: 'late-votes', why: describeSlowness(master, slow) } : null
+}
+
+/** Whether the log shows more failed rounds at the open height than faulty proposers explain. */
+function failsRounds(state: NodeState): boolean {
+  const [tip, faulty] = [tipHeight(state), faultsTolerated(votersNow(state).length)]
+  return state.log.acts.some(({ content }) => content.height > tip && content.round > faulty)
 }
 
 /** The highest figure that enough masters have reached; 0 if too few have spoken. */
