@@ -147,7 +147,7 @@ export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void
   for (const { cluster, token, lateMs, isFresh } of figures) {
     if (lateMs < LIMITS.slowLeastMs && !stands) continue
     const others = arrivals.flatMap(([other, one]) =>
-      other === cluster ? [] : figureOf(state, other, without(cluster, one), now).lateMs,
+      other === cluster ? [] : figureOf(state, other, without([cluster, other], one), now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
     // If the lines to all nodes of that member are bad, another master there would be as late.
@@ -184,9 +184,10 @@ function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trip
   }
 }
 
-/** A late member also holds up the others: their precommits, and their prevotes in its turns. */
-function without(late: ClusterId, arrivals: Arrivals): Arrivals {
-  const isFree = ({ type, proposer }: Pick<Awaited, 'type' | 'proposer'>) => type === 'prevote' && proposer !== late
+/** A late member also holds up the others: their precommits, their prevotes in its turns, and the start of their own turns. */
+function without(proposers: readonly ClusterId[], arrivals: Arrivals): Arrivals {
+  const isFree = ({ type, proposer }: Pick<Awaited, 'type' | 'proposer'>) =>
+    type === 'prevote' && !proposers.includes(proposer)
   const { awaited, waits } = arrivals
   return { ...arrivals, awaited: awaited !== null && isFree(awaited) ? awaited : null, waits: waits.filter(isFree) }
 }
