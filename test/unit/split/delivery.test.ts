@@ -1,7 +1,8 @@
 /** PL1: masters that run and deliver badly, in the simulator's world. */
-import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { ClusterId, Height, Instant, LogIndex, NodeId, Round } from '@baton/shared/base/ids'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import { tellLateVotes } from '@baton/shared/core/node/delivery/arrivals'
+import { lateVotes } from '@baton/shared/core/node/delivery/faults'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
@@ -190,6 +191,48 @@ test('[PL1, GU2] the time that a standby has saved is added to a wait once, but 
     [900, 900],
     [400, 400],
   ])
+})
+
+test('[PL1] while the chain stands, a slowness that is over but not forgiven is a fault only after more than f failed rounds', () => {
+  const world = settledWorld({ clusters: 4, nodes: 2, codec: false })
+  const [{ node: master }, standby] = [world.host('c1-n1'), world.host('c1-n2')]
+  const { chain, guard, log, peers } = standby.state
+  const { now } = contextOf(world, standby)
+  const { height, result } = chain.tip
+  const slowness = { part: 'members', figure: 400, than: standby.node, thanFigure: 2, isSevere: true } as const
+  const slow = new Map([[master, { ...slowness, forMs: 4_000, seenAt: (now - 3_000) as Instant }]])
+  const stands = { about: guard.token, lateMs: 0, standsOut: false, height, result }
+  const testimony = { words: [stands, stands], needed: 2, isMissing: false }
+  const faultAfter = (failedRounds: number) => {
+    const place = { height: (height + 1) as Height, round: failedRounds as Round }
+    const acts = [{ index: 1 as LogIndex, content: { kind: 'vote', type: 'prevote', block: null, ...place } } as const]
+    const state = { ...standby.state, log: { ...log, acts }, peers: { ...peers, speeds: { ...peers.speeds, slow } } }
+    return lateVotes(state, master, testimony, { now, isCatchingUp: false })?.error ?? null
+  }
+  expect([0, 1, 2].map(faultAfter)).toEqual([null, null, 'late-votes'])
+})
+
+test('[PL1] a late member is compared with the prevotes of a third member in the turns of the observer, not in its own', () => {
+  const world = settledWorld({ clusters: 3, nodes: 2, codec: false })
+  const host = world.host('c1-n1')
+  const [own, late, third] = [host.cluster, 'c2' as ClusterId, 'c3' as ClusterId]
+  const arrivalsOf = (cluster: ClusterId, inItsTurnsMs: number, inObserversTurnsMs: number) => {
+    const waits = (proposer: ClusterId, ms: number) =>
+      Array(8).fill({ ms, from: null, type: 'prevote', proposer, opener: proposer })
+    const { token } = world.masterOf(cluster)!.state.guard
+    const both = [...waits(cluster, inItsTurnsMs), ...waits(own, inObserversTurnsMs)]
+    return [cluster, { token, awaited: null, waits: both, isFresh: true }] as const
+  }
+  const usualTrips = new Map([...world.hosts.keys()].map((node) => [node as NodeId, { meanMs: 2, lastingMs: 2 }]))
+  const standsOut = (thirdMs: number) => {
+    const arrivals = new Map([arrivalsOf(late, 200, 200), arrivalsOf(third, 250, thirdMs)])
+    const step = beginStep({ ...host.state, delivery: { ...host.state.delivery, arrivals } }, contextOf(world, host))
+    tellLateVotes(step, { ...NOTHING_MEASURED, usualTrips })
+    return step.send.flatMap((one) =>
+      one.kind === 'peer' && one.to === 'c2-n2' && one.message.t === 'votesSeen' ? one.message.standsOut : [],
+    )
+  }
+  expect([5, 250].map(standsOut)).toEqual([[true], [false]])
 })
 
 test('[PL1] a master whose narrow line delays only its own blocks is replaced within 30 s', () => {
