@@ -142,12 +142,16 @@ export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
   // Over its own slow line, every vote is late.
   const hasSlowLine = peers.speeds.slow.get(state.config.election.node)?.part === 'members'
+  // If each height waits for a late member, the others also begin their own turns late.
+  const isEachNeeded = faultsTolerated(votersNow(state).length) === 0
   // A standby that has started since does not know this result.
   if (stands && isLeading(state)) tellResult(step, tipHeight(state), chain.tip.result)
   for (const { cluster, token, lateMs, isFresh } of figures) {
     if (lateMs < LIMITS.slowLeastMs && !stands) continue
     const others = arrivals.flatMap(([other, one]) =>
-      other === cluster ? [] : figureOf(state, other, without([cluster, other], one), now).lateMs,
+      other === cluster
+        ? []
+        : figureOf(state, other, without(isEachNeeded ? [cluster, other] : [cluster], one), now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
     // If the lines to all nodes of that member are bad, another master there would be as late.
@@ -184,7 +188,7 @@ function asDirect(state: NodeState, cluster: ClusterId, arrivals: Arrivals, trip
   }
 }
 
-/** A late member also holds up the others: their precommits, their prevotes in its turns, and the start of their own turns. */
+/** A late member also holds up the others: their precommits, and their prevotes in the turns of these proposers. */
 function without(proposers: readonly ClusterId[], arrivals: Arrivals): Arrivals {
   const isFree = ({ type, proposer }: Pick<Awaited, 'type' | 'proposer'>) =>
     type === 'prevote' && !proposers.includes(proposer)

@@ -79,8 +79,9 @@ export function lateVotes(
   // SP2 replaces a master that says itself that it cannot vote. An engine goes on without this network.
   const { fitness, ability } = saidBy(state, master)
   if ((isUnfit(fitness) || ability !== 'yes') && config.engine !== true) return null
-  // Between rounds that fail, a narrow line is idle and looks good. So a slowness then counts until it is forgiven.
-  const slow = failsRounds(state) ? (state.peers.speeds.slow.get(master) ?? null) : slownessNow(state, master)
+  const known = state.peers.speeds.slow.get(master)
+  // Between rounds that fail, a narrow line is idle and looks good. So its slowness then counts until it is forgiven.
+  const slow = known?.part === 'members' && failsRounds(state) ? known : slownessNow(state, master)
   const cause = slow === null ? '' : `; ${describeSlowness(master, slow)}`
   const lateMs = vouched(testimony, (word) => word.lateMs)
   // The master waits for its standbys, so a slow or silent one makes its votes late, too.
