@@ -63,14 +63,26 @@ export function judgeRecords(world: World, programs: Programs, spec: RunSpec, is
   const since = world.now
   programs.isCalm = true
   programs.writing = { everyMs: 200, checkpoints: 0 }
-  for (const host of hosts()) programs.startOn(host)
+  // A member may be admitted while the others read.
+  const asked = new Set<Host>()
+  const askNew = () => {
+    for (const host of hosts().filter((one) => !asked.has(one))) {
+      asked.add(host)
+      programs.startOn(host)
+    }
+  }
+  askNew()
   const isRead = ({ cluster }: Host) => (programs.readAt.get(cluster) ?? 0) >= since
   const operate = () => {
     for (const cluster of new Set(hosts().map(({ cluster }) => cluster))) helpRecovery(world, cluster, since)
     world.after(spec.recoverAfterMs, operate)
   }
   world.after(2 * spec.recoverAfterMs, operate)
-  if (!runs(READ_WITHIN_MS, () => hosts().every(isRead))) return stuck('does not answer a read')
+  const allHaveRead = () => {
+    askNew()
+    return hosts().every(isRead)
+  }
+  if (!runs(READ_WITHIN_MS, allHaveRead)) return stuck('does not answer a read')
   if (!isWhole || !world.watch.isOneChain) return null
 
   const ends = new Map(hosts().map((host) => [host, host.state.guard.last.index]))
