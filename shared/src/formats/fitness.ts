@@ -17,6 +17,13 @@ export type Fitness = (typeof FITNESS)[number]
 export const ABILITIES = ['yes', 'unsure', 'no'] as const
 export type Ability = (typeof ABILITIES)[number]
 
+/**
+ * - `no-session`: an unfit master cannot make a fitter node its standby (RG12).
+ * - `borrowed`: a follower is unfit itself, and counts as `linked` because it leads to a fit node.
+ */
+export const FITNESS_NOTES = ['no-session', 'borrowed'] as const
+export type FitnessNote = (typeof FITNESS_NOTES)[number]
+
 /** A fitness, and for how long the node has had it. For a standby, a better one counts too. */
 export interface LastingFitness {
   readonly fitness: Fitness

@@ -66,7 +66,7 @@ test.each(WITNESS_DOUBTS)('[RC3, PV2] `acts` carries that its sender is %s, but 
 })
 
 test('[SP2, PV2] `fitness` carries that its sender has no session, but not to a node of 0.6.0', () => {
-  const message = { ...PEER_SAMPLES.fitness, lacksSession: true } as const
+  const message = { ...PEER_SAMPLES.fitness, note: 'no-session' } as const
   expect(decodePeer(encodePeerAs(11, message)!, 11)).toEqual({ ok: true, message })
   expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.fitness))
 })
