@@ -1,6 +1,7 @@
 import { encodeCanonical } from '@baton/shared/base/codec/cbor'
 import { toHex } from '@baton/shared/base/crypto/bytes'
 import { LIMITS } from '@baton/shared/base/limits'
+import { FITNESS_NOTES } from '@baton/shared/formats/fitness'
 import { readRefusal } from '@baton/shared/formats/messages'
 import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { PEER_PROTOCOL, WITNESS_DOUBTS } from '@baton/shared/formats/peer-messages'
@@ -65,15 +66,16 @@ test.each(WITNESS_DOUBTS)('[RC3, PV2] `acts` carries that its sender is %s, but 
   expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.acts))
 })
 
-test('[SP2, PV2] `fitness` carries that its sender has no session, but not to a node of 0.6.0', () => {
-  const message = { ...PEER_SAMPLES.fitness, note: 'no-session' } as const
+test.each(FITNESS_NOTES)('[SP2, PV2] `fitness` carries the note %s, but not to a node of 0.6.0', (note) => {
+  const message = { ...PEER_SAMPLES.fitness, note }
   expect(decodePeer(encodePeerAs(11, message)!, 11)).toEqual({ ok: true, message })
   expect(encodePeerAs(10, message)).toEqual(encodePeerAs(10, PEER_SAMPLES.fitness))
 })
 
-test('[SP2] `fitness` has only one form for a sender with a session', () => {
-  expect(decodePeer(encodeCanonical([...fieldsOf('fitness'), true]))).toMatchObject({ ok: true })
-  expect(decodePeer(encodeCanonical([...fieldsOf('fitness'), false]))).toMatchObject(MALFORMED)
+test('[SP2] `fitness` is malformed if its note is no index of a known note', () => {
+  const withNote = (note: number | boolean | null) => decodePeer(encodeCanonical([...fieldsOf('fitness'), note]))
+  expect(withNote(FITNESS_NOTES.length - 1)).toMatchObject({ ok: true })
+  for (const note of [FITNESS_NOTES.length, true, false, null]) expect(withNote(note)).toMatchObject(MALFORMED)
 })
 
 test('[PV2] no frame is read in a version that this program does not speak', () => {

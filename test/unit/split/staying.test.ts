@@ -1,4 +1,5 @@
 /** Single faults that stay, under the judge of the simulator. */
+import type { FitnessMessage } from '@baton/shared/formats/peer-messages'
 import { describe, expect, test } from 'vitest'
 import type { Wreck } from '../../sim/staying/faults.ts'
 import { Judge } from '../../sim/staying/judge.ts'
@@ -98,6 +99,24 @@ describe('a master without a session, which like its standby does not reach the 
     expect(world.masterOf('c1')!.node).toBe('c1-n1')
     expect([epochOf(world, 'c1'), epochOf(world, 'c2'), violations(world)]).toEqual([1, 1, []])
   })
+})
+
+test('[SP2] a follower counts as linked through a fit node, but not through one whose fitness is borrowed', () => {
+  const world = settledWorld({ clusters: 2, nodes: 3, codec: false, durability: 'required' })
+  expect(syncSetOf(world, 'c1')).toEqual(['c1-n1', 'c1-n2'])
+  for (const { node } of world.nodesOf('c2')) world.kill(node)
+  world.run(100)
+  const says = (node: string, said: Omit<FitnessMessage, 't'>) => {
+    world.inject(world.host(node), world.host('c1-n2').node, { t: 'fitness', ...said })
+    world.run(50)
+  }
+  const standby = () => world.host('c1-n2').state.peers.told
+  says('c1-n1', { fitness: 'isolated', ability: 'yes', note: 'no-session' })
+  expect(standby().fitness).toBe('isolated')
+  says('c1-n3', { fitness: 'linked', ability: 'no' })
+  expect(standby()).toMatchObject({ fitness: 'linked', note: 'borrowed' })
+  says('c1-n3', { fitness: 'linked', ability: 'no', note: 'borrowed' })
+  expect(standby().fitness).toBe('isolated')
 })
 
 test('[SP2] moves that could cross take turns: own arbiters whose sites are parted only between members', () => {
