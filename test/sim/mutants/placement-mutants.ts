@@ -54,7 +54,7 @@ const ALL: readonly Mutant[] = [
     'slow-master-stays',
     'the figures of a master do not explain its late votes',
     'node/delivery/faults.ts',
-    'const slow = slownessNow(state, master)',
+    "const slow = known?.part === 'members' && failsRounds(state) ? known : slownessNow(state, master)",
     'const slow = slownessNow(state, state.config.election.node)',
   ),
   mutant(
