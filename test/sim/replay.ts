@@ -1,11 +1,14 @@
 /** Runs one seed in this process and prints everything that happened. */
+import { runInNewContext } from 'node:vm'
+import { ANSWER_WITHIN_MS } from './jobs/pool.ts'
 import { type Overrides, specOf } from './run/overrides.ts'
-import { run } from './run/run.ts'
+import { type RunResult, run } from './run/run.ts'
 
 /** Returns the exit status. */
 export async function replay(seed: number, overrides: Overrides, json: boolean): Promise<number> {
   const spec = specOf(seed, overrides)
-  const result = run(spec)
+  // A run is synchronous, so no timer could end one that is stuck.
+  const result: RunResult = runInNewContext('run(spec)', { run, spec }, { timeout: ANSWER_WITHIN_MS })
   if (json) console.log(JSON.stringify({ spec, ...result }))
   else {
     console.log(JSON.stringify(spec))

@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import type { Answer, Task } from './task.ts'
 
 /** A run that takes this long is considered stuck. */
-const ANSWER_WITHIN_MS = 300_000
+export const ANSWER_WITHIN_MS = 300_000
 
 export class Pool {
   readonly #path: string

@@ -224,7 +224,7 @@ export const SHORT_WAIT_MUTANTS: readonly Mutant[] = [
     'waits-for-master-without-session',
     'a standby leaves it to an unfit master without a session to add a fit node',
     'node/peers/fitness.ts',
-    '(missesMaster || onlyThisCanAdd)',
+    '(missesMaster || mustTakeOverToAdd)',
     'missesMaster',
   ),
 ]

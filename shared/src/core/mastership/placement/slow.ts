@@ -41,6 +41,8 @@ interface PartRule {
   readonly isSevere: (figure: number, node: NodeId, by: Yardstick) => boolean
   /** A node that is slow for so long loses its place. */
   readonly lastsMs: number
+  /** A node that is slow in this part also answers the nodes at its own site late. */
+  readonly delaysAnswers: boolean
   readonly describe: (node: NodeId, slowness: Slowness) => string
 }
 
@@ -50,6 +52,7 @@ function timed(heartbeats: number, what: (ms: number) => string): PartRule {
     least: ({ heartbeatMs }) => Math.max(LIMITS.slowLeastMs, heartbeats * heartbeatMs),
     isSevere: (figure, _node, { heartbeatMs }) => figure >= Math.max(LIMITS.slowSevereMs, heartbeatMs),
     lastsMs: LIMITS.slowLastsMs,
+    delaysAnswers: true,
     describe: (node, { figure, than, thanFigure }) =>
       `${node} is slow: ${what(figure)}, against ${thanFigure} ms on ${than}`,
   }
@@ -71,12 +74,15 @@ export const PARTS: Readonly<Record<Part, PartRule>> = {
     least: ({ heartbeatMs }) => Math.max(LIMITS.lateVoteMs, 2 * heartbeatMs),
     // A narrow link between two sites must not pull the standbys of all members to their masters.
     isSevere: (_figure, _node, { hasLateVotes }) => hasLateVotes?.() === true,
+    // The cause may be the link between the sites.
+    delaysAnswers: false,
   },
   engine: {
     least: () => LIMITS.slowEngine,
     isSevere: () => true,
     // The node has waited for several slow signatures already.
     lastsMs: 0,
+    delaysAnswers: false,
     describe: (node) => `${node} is slow: its HSM takes too long, or its engine has missed blocks`,
   },
 }

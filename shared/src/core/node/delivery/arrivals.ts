@@ -10,6 +10,7 @@ import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import type { Measured } from '../io.ts'
 import { longestDelayMs } from '../peers/extension.ts'
 import { votingMasters } from '../peers/masters.ts'
+import { slowLineOf } from '../peers/speed.ts'
 import { tellResult } from '../results/other-than-master.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { votersNow } from '../voters.ts'
@@ -141,7 +142,7 @@ export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void
   }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
   // Over its own slow line, every vote is late.
-  const hasSlowLine = peers.speeds.slow.get(state.config.election.node)?.part === 'members'
+  const hasSlowLine = slowLineOf(state, state.config.election.node) !== null
   // If each height waits for a late member, the others also begin their own turns late.
   const isEachNeeded = faultsTolerated(votersNow(state).length) === 0
   // A standby that has started since does not know this result.

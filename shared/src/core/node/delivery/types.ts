@@ -22,7 +22,7 @@ export interface Arrivals {
   /** The last waits, oldest first. */
   readonly waits: readonly (Pick<Awaited, 'type' | 'proposer' | 'opener'> & {
     readonly ms: number
-    /** Who has sent the vote. Null once a look has added the time that this node has saved. */
+    /** Who has sent the vote. Null once a look has added the time that the sender has saved. */
     readonly from: NodeId | null
   })[]
   /** A wait has ended since the last look. */

@@ -60,15 +60,25 @@ export function slownessNow({ peers: { speeds }, config }: NodeState, node: Node
   return slow !== undefined && slow.seenAt === speeds.told.get(config.election.node)?.at ? slow : null
 }
 
-/** Whether this node is slow now, or has lost its place for that. */
-export function countsAsSlow(state: NodeState, node: NodeId): boolean {
-  return (slownessNow(state, node) ?? lastingSlowness(state, node)) !== null
+/** Why this node is slow now, or has lost its place for that; null if neither holds. */
+function countedSlowness(state: NodeState, node: NodeId): SlowNode | null {
+  return slownessNow(state, node) ?? lastingSlowness(state, node)
 }
 
-/** FL7: whether this node is slow for a node at its own site too. A late log may be due to the link between the sites, and an HSM delays no answer. */
+export function countsAsSlow(state: NodeState, node: NodeId): boolean {
+  return countedSlowness(state, node) !== null
+}
+
+/** FL7: whether this node is slow for a node at its own site too. */
 export function answersSlowly(state: NodeState, node: NodeId): boolean {
-  const part = (slownessNow(state, node) ?? lastingSlowness(state, node))?.part
-  return part !== undefined && part !== 'log' && part !== 'engine'
+  const slow = countedSlowness(state, node)
+  return slow !== null && PARTS[slow.part].delaysAnswers
+}
+
+/** Why the line from this node to the other members is slow, until that is forgiven; null if it is not. */
+export function slowLineOf({ peers }: NodeState, node: NodeId): SlowNode | null {
+  const slow = peers.speeds.slow.get(node)
+  return slow?.part === 'members' ? slow : null
 }
 
 function hasLasted({ part, forMs }: SlowNode): boolean {
