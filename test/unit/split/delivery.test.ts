@@ -1,8 +1,8 @@
 /** PL1: masters that run and deliver badly, in the simulator's world. */
-import type { ClusterId, Height, Instant, LogIndex, NodeId, Round } from '@baton/shared/base/ids'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { ConsensusState } from '@baton/shared/core/chain/consensus/types'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import { tellLateVotes } from '@baton/shared/core/node/delivery/arrivals'
-import { lateVotes } from '@baton/shared/core/node/delivery/faults'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
@@ -193,23 +193,27 @@ test('[PL1, GU2] the time that a standby has saved is added to a wait once, but 
   ])
 })
 
-test('[PL1] while the chain stands, a slowness that is over but not forgiven is a fault only after more than f failed rounds', () => {
-  const world = settledWorld({ clusters: 4, nodes: 2, codec: false })
-  const [{ node: master }, standby] = [world.host('c1-n1'), world.host('c1-n2')]
-  const { chain, guard, log, peers } = standby.state
-  const { now } = contextOf(world, standby)
-  const { height, result } = chain.tip
-  const slowness = { part: 'members', figure: 400, than: standby.node, thanFigure: 2, isSevere: true } as const
-  const slow = new Map([[master, { ...slowness, forMs: 4_000, seenAt: (now - 3_000) as Instant }]])
-  const stands = { about: guard.token, lateMs: 0, standsOut: false, height, result }
-  const testimony = { words: [stands, stands], needed: 2, isMissing: false }
-  const faultAfter = (failedRounds: number) => {
-    const place = { height: (height + 1) as Height, round: failedRounds as Round }
-    const acts = [{ index: 1 as LogIndex, content: { kind: 'vote', type: 'prevote', block: null, ...place } } as const]
-    const state = { ...standby.state, log: { ...log, acts }, peers: { ...peers, speeds: { ...peers.speeds, slow } } }
-    return lateVotes(state, master, testimony, { now, isCatchingUp: false })?.error ?? null
+test('[PL1] the waits at a height that another member opens count only after more than f failed rounds, and only while f members are absent', () => {
+  const lateMsAfter = (failedRounds: number, absent: readonly string[]) => {
+    const world = settledWorld({ clusters: 4, nodes: 2, codec: false })
+    const host = world.host('c1-n1')
+    for (const { node } of absent.flatMap((cluster) => world.nodesOf(cluster))) world.kill(node)
+    world.run(100)
+    const [late, opener] = ['c2' as ClusterId, 'c3' as ClusterId]
+    const waits = Array(8).fill({ ms: 900, from: null, type: 'prevote', proposer: opener, opener })
+    const { token } = world.masterOf(late)!.state.guard
+    const delivery = {
+      ...host.state.delivery,
+      arrivals: new Map([[late, { token, awaited: null, waits, isFresh: true }]]),
+    }
+    const consensus = { ...host.state.consensus, kind: 'running', round: failedRounds } as ConsensusState
+    const step = beginStep({ ...host.state, consensus, delivery }, contextOf(world, host))
+    tellLateVotes(step, NOTHING_MEASURED)
+    return step.send.flatMap((one) =>
+      one.kind === 'peer' && one.to === 'c2-n2' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
+    )
   }
-  expect([0, 1, 2].map(faultAfter)).toEqual([null, null, 'late-votes'])
+  expect([lateMsAfter(1, ['c4']), lateMsAfter(2, []), lateMsAfter(2, ['c4'])]).toEqual([[], [], [900]])
 })
 
 test('[PL1] a late member is compared with the prevotes of a third member in the turns of the observer, not in its own', () => {

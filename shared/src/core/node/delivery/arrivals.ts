@@ -9,10 +9,9 @@ import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import type { Measured } from '../io.ts'
 import { longestDelayMs } from '../peers/extension.ts'
-import { votingMasters } from '../peers/masters.ts'
-import { slowLineOf } from '../peers/speed.ts'
+import { linkedMasters, votingMasters } from '../peers/masters.ts'
 import { tellResult } from '../results/other-than-master.ts'
-import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { isLeading, type NodeState, roundNow, tipHeight } from '../state.ts'
 import { votersNow } from '../voters.ts'
 import type { Arrivals, Awaited } from './types.ts'
 
@@ -142,7 +141,7 @@ export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void
   }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
   // Over its own slow line, every vote is late.
-  const hasSlowLine = slowLineOf(state, state.config.election.node) !== null
+  const hasSlowLine = peers.speeds.slow.get(state.config.election.node)?.part === 'members'
   // If each height waits for a late member, the others also begin their own turns late.
   const isEachNeeded = faultsTolerated(votersNow(state).length) === 0
   // A standby that has started since does not know this result.
@@ -209,10 +208,21 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
   })
 }
 
+/**
+ * How many proposers may hold up a member on purpose. All waits of a height have one opener, so none would count while that height keeps failing. Each absent
+ * member then uses up one of the f faults: a further liar could stop the chain by its silence anyway.
+ */
+function possibleLiars(state: NodeState): number {
+  const voters = votersNow(state).length
+  const f = faultsTolerated(voters)
+  const absent = voters - 1 - linkedMasters(state).length
+  return roundNow(state) > f ? Math.max(0, f - absent) : f
+}
+
 /** A vote that is still missing counts for as long as the chain has waited for it, or has gone on without it. The time of an idle chain does not count. */
 function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFresh }: Arrivals, now: Instant) {
   const { consensus, delivery } = state
-  const liars = faultsTolerated(votersNow(state).length)
+  const liars = possibleLiars(state)
   const counted = countedWaits(cluster, waits, liars)
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height

@@ -9,7 +9,7 @@ import { isUnfit } from '../../mastership/placement/single-move.ts'
 import { describeSlowness } from '../../mastership/placement/slow.ts'
 import { saidBy } from '../peers/fitness.ts'
 import { linkedMasters } from '../peers/masters.ts'
-import { countsAsSlow, slowLineOf, slownessNow } from '../peers/speed.ts'
+import { countsAsSlow, slownessNow } from '../peers/speed.ts'
 import { differsFromMasterAt } from '../results/other-than-master.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { isVoter, votersNow } from '../voters.ts'
@@ -79,8 +79,7 @@ export function lateVotes(
   // SP2 replaces a master that says itself that it cannot vote. An engine goes on without this network.
   const { fitness, ability } = saidBy(state, master)
   if ((isUnfit(fitness) || ability !== 'yes') && config.engine !== true) return null
-  // Between rounds that fail, a narrow line is idle and looks good. So its slowness then counts until it is forgiven.
-  const slow = (failsRounds(state) ? slowLineOf(state, master) : null) ?? slownessNow(state, master)
+  const slow = slownessNow(state, master)
   const cause = slow === null ? '' : `; ${describeSlowness(master, slow)}`
   const lateMs = vouched(testimony, (word) => word.lateMs)
   // The master waits for its standbys, so a slow or silent one makes its votes late, too.
@@ -103,12 +102,6 @@ export function lateVotes(
   const stands = testimony.words.length >= testimony.needed
   const isUntimed = slow !== null && (testimony.isMissing || stands || slow.part === 'engine')
   return isUntimed ? { error: 'late-votes', why: describeSlowness(master, slow) } : null
-}
-
-/** Whether the log shows more failed rounds at the open height than faulty proposers explain. */
-function failsRounds(state: NodeState): boolean {
-  const faulty = faultsTolerated(votersNow(state).length)
-  return state.log.acts.some(({ content }) => content.round > faulty)
 }
 
 /** The highest figure that enough masters have reached; 0 if too few have spoken. */

@@ -75,12 +75,6 @@ export function answersSlowly(state: NodeState, node: NodeId): boolean {
   return slow !== null && PARTS[slow.part].delaysAnswers
 }
 
-/** Why the line from this node to the other members is slow, until that is forgiven; null if it is not. */
-export function slowLineOf({ peers }: NodeState, node: NodeId): SlowNode | null {
-  const slow = peers.speeds.slow.get(node)
-  return slow?.part === 'members' ? slow : null
-}
-
 function hasLasted({ part, forMs }: SlowNode): boolean {
   return forMs >= PARTS[part].lastsMs
 }
