@@ -209,8 +209,8 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 }
 
 /**
- * How many proposers may hold up a member on purpose. All waits of a height have one opener, so none would count while that height keeps failing. Each absent
- * member then uses up one of the f faults: a further liar could stop the chain by its silence anyway.
+ * How many proposers may hold up a member on purpose. All waits of a height have one opener, so none would count while that height keeps failing. Each member
+ * without a link then counts as one of the f faults. What a linked member says of itself does not count, because a liar could say it to all.
  */
 function possibleLiars(state: NodeState): number {
   const voters = votersNow(state).length

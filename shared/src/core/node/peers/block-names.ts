@@ -102,11 +102,12 @@ export class BlockNames {
     const logged = log.bodies.get(message.proposal.block)?.logged ?? null
     if (message.proposal.cluster !== config.election.cluster || guard.role.kind !== 'leading' || logged === null)
       return message
-    const { followers } = guard.role
-    const told = this.#withHolders.getOrInsertComputed(message, () => {
-      const logging = [...followers].flatMap(([node, { acked }]) => (acked.index >= logged ? node : []))
-      return { ...message, holders: [config.election.node, ...logging].filter((node) => !answersSlowly(state, node)) }
-    })
+    let told = this.#withHolders.get(message)
+    if (told === undefined) {
+      const followers = [...guard.role.followers].flatMap(([node, { acked }]) => (acked.index >= logged ? node : []))
+      told = { ...message, holders: [config.election.node, ...followers].filter((node) => !answersSlowly(state, node)) }
+      this.#withHolders.set(message, told)
+    }
     this.noteHolders(told)
     return told
   }
