@@ -4,6 +4,7 @@ import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import { faultsTolerated } from '@baton/shared/base/quorum'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import { unheardPromises } from '@baton/shared/core/node/peers/later-copies'
 import { isLeading } from '@baton/shared/core/node/state'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
@@ -276,13 +277,19 @@ function isSwitchedOff({ watch: { voters } }: World, cluster: ClusterId): boolea
   return standings.includes(true) && standings.at(-1) === false
 }
 
-/** Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. */
+/**
+ * Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. They also fence a dead node for which a master waits
+ * after a restore (RG13).
+ */
 export function tidyUp(world: World): void {
   for (const authority of world.authorities.values()) {
     const { registry } = authority.state
     if (registry.status !== 'founded') continue
     for (const node of registry.bars) authority.operate({ act: 'clear', node })
     if (registry.pause !== null) authority.operate({ act: 'resume' })
+    const masters = world.nodesOf(authority.cluster).filter(({ alive, node }) => alive && node === registry.master)
+    const nodes = masters.flatMap(({ state }) => unheardPromises(state)).filter((node) => !world.host(node).alive)
+    if (nodes.length > 0) authority.operate({ act: 'fence', nodes })
   }
   world.after(1_000, () => tidyUp(world))
 }
