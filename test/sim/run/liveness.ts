@@ -4,7 +4,7 @@ import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import { faultsTolerated } from '@baton/shared/base/quorum'
 import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
-import { unheardPromises } from '@baton/shared/core/node/peers/later-copies'
+import { namedToken } from '@baton/shared/core/node/peers/later-copies'
 import { isLeading } from '@baton/shared/core/node/state'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
@@ -235,12 +235,19 @@ function drawAway(world: World, spec: RunSpec): Away {
   for (const host of world.hosts.values()) {
     const { registry } = world.authorities.get(host.cluster)!.state
     const counted = registry.status !== 'founded' || registry.syncSet.includes(host.node)
-    const drawnAway = !counted && spec.durability === 'preferred' && random.chance(0.5)
+    const drawnAway =
+      !counted && spec.durability === 'preferred' && random.chance(0.5) && !mayHoldBlocks(world, host, registry)
     // MJ1: an arbiter node that lost its disk cannot vote until all others have told it what they hold.
     const mayStay = drawnAway && world.authorities.get(host.cluster)!.arbiter === 'edge'
     if (clusters.has(host.cluster) || mayStay) nodes.add(host.node)
   }
   return { clusters, nodes }
+}
+
+/** RG13: until a block names the generation of a restored registry, a new master must hear each node that has promised. */
+function mayHoldBlocks(world: World, { cluster, node }: Host, { promised, generation }: FoundedRegistry): boolean {
+  const isNamed = world.nodesOf(cluster).some(({ state }) => namedToken(state).generation >= generation)
+  return promised?.includes(node) === true && !isNamed
 }
 
 export function heal(world: World, away: Away): void {
@@ -277,19 +284,13 @@ function isSwitchedOff({ watch: { voters } }: World, cluster: ClusterId): boolea
   return standings.includes(true) && standings.at(-1) === false
 }
 
-/**
- * Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. They also fence a dead node for which a master waits
- * after a restore (RG13).
- */
+/** Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. */
 export function tidyUp(world: World): void {
   for (const authority of world.authorities.values()) {
     const { registry } = authority.state
     if (registry.status !== 'founded') continue
     for (const node of registry.bars) authority.operate({ act: 'clear', node })
     if (registry.pause !== null) authority.operate({ act: 'resume' })
-    const masters = world.nodesOf(authority.cluster).filter(({ alive, node }) => alive && node === registry.master)
-    const nodes = masters.flatMap(({ state }) => unheardPromises(state)).filter((node) => !world.host(node).alive)
-    if (nodes.length > 0) authority.operate({ act: 'fence', nodes })
   }
   world.after(1_000, () => tidyUp(world))
 }
