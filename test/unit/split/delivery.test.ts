@@ -1,8 +1,9 @@
 /** PL1: masters that run and deliver badly, in the simulator's world. */
-import type { ClusterId, NodeId } from '@baton/shared/base/ids'
-import type { ConsensusState } from '@baton/shared/core/chain/consensus/types'
+import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import { tellLateVotes } from '@baton/shared/core/node/delivery/arrivals'
+import { lateVotes } from '@baton/shared/core/node/delivery/faults'
+import { roundNow } from '@baton/shared/core/node/state'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
@@ -81,13 +82,20 @@ test.each([3, 4])('[PL1, SP3] one of %i members that calls every vote missing mo
   expect([epochOf(world, 'c1'), errorsOf(world)]).toEqual([1, []])
 })
 
-test.each([[['c1-n1']], [['c1-n1', 'c3-n1']]])(
-  '[PL1, FL3] a proposer that keeps %j waiting for a block that it never sends moves no master of theirs',
-  (held) => {
+test.each([
+  [['c1-n1'], []],
+  [['c1-n1', 'c3-n1'], []],
+  [['c1-n1'], ['c3-n1', 'c3-n2']],
+])(
+  '[PL1, FL3] a member that keeps %j waiting for a block or vote that it never sends, and has no link with %j, moves no master of theirs',
+  (held, refused) => {
     const tamper: WorldOptions['tamper'] = (_, to, message) =>
       message.t === 'vote' || (message.t === 'proposal' && held.includes(to)) ? null : message
     const world = measured({ tamper }, false)
-    for (const host of world.nodesOf('c4')) host.traitor = true
+    for (const host of world.nodesOf('c4')) {
+      host.traitor = true
+      for (const node of refused) world.cut(host.node, node)
+    }
     const { node: standby } = world.host('c1-n2')
     for (let ms = 0; ms < 40_000; ms += 100) {
       const liar = world.masterOf('c4') ?? world.host('c4-n1')
@@ -193,27 +201,59 @@ test('[PL1, GU2] the time that a standby has saved is added to a wait once, but 
   ])
 })
 
-test('[PL1] the waits at a height that another member opens count only after more than f failed rounds, and only while f members are absent', () => {
-  const lateMsAfter = (failedRounds: number, absent: readonly string[]) => {
-    const world = settledWorld({ clusters: 4, nodes: 2, codec: false })
+test('[PL1] the waits at a height that another member opens count only after more than f failed rounds, and only while f members do not vote', () => {
+  const lateMsIn = (round: number, silent: readonly string[]) => {
+    const tamper: WorldOptions['tamper'] = ({ cluster }, _, message) =>
+      message.t === 'proposal' || (message.t === 'vote' && silent.includes(cluster)) ? null : message
+    const world = settledWorld({ clusters: 4, nodes: 2, codec: false, tamper })
+    for (const host of world.hosts.values()) host.traitor = true
     const host = world.host('c1-n1')
-    for (const { node } of absent.flatMap((cluster) => world.nodesOf(cluster))) world.kill(node)
-    world.run(100)
+    world.submit(host.node, 'key')
+    expect(world.run(20_000, () => roundNow(host.state) === round)).toBe(true)
     const [late, opener] = ['c2' as ClusterId, 'c3' as ClusterId]
     const waits = Array(8).fill({ ms: 900, from: null, type: 'prevote', proposer: opener, opener })
     const { token } = world.masterOf(late)!.state.guard
-    const delivery = {
-      ...host.state.delivery,
-      arrivals: new Map([[late, { token, awaited: null, waits, isFresh: true }]]),
-    }
-    const consensus = { ...host.state.consensus, kind: 'running', round: failedRounds } as ConsensusState
-    const step = beginStep({ ...host.state, consensus, delivery }, contextOf(world, host))
+    const arrivals = new Map([[late, { token, awaited: null, waits, isFresh: true }]])
+    const step = beginStep({ ...host.state, delivery: { ...host.state.delivery, arrivals } }, contextOf(world, host))
     tellLateVotes(step, NOTHING_MEASURED)
-    return step.send.flatMap((one) =>
-      one.kind === 'peer' && one.to === 'c2-n2' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
+    const told = step.send.flatMap((one) =>
+      one.kind === 'peer' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
     )
+    return Math.max(0, ...told)
   }
-  expect([lateMsAfter(1, ['c4']), lateMsAfter(2, []), lateMsAfter(2, ['c4'])]).toEqual([[], [], [900]])
+  expect([lateMsIn(1, ['c4']), lateMsIn(2, []), lateMsIn(2, ['c4'])]).toEqual([0, 0, 900])
+})
+
+test('[PL1] a master whose narrow line stalls the chain is replaced within 30 s, although another member is linked and never votes', () => {
+  const tamper: WorldOptions['tamper'] = (_, __, message) =>
+    message.t === 'vote' || message.t === 'proposal' ? null : message
+  const wire = { mbit: 1_000, delayMs: 0, isUplink: true }
+  const policy = { settleTimeMs: 60_000 }
+  const world = settledWorld({ seed: 1, nodes: 2, jitterMs: 1, heartbeatBlockMs: 2_000, policy, wire, tamper })
+  new Clients(world, new Random(1), 2_000).start()
+  world.moves.measure()
+  world.run(3_000)
+  for (const host of world.nodesOf('c4')) host.traitor = true
+  world.run(2_700)
+  world.wire!.narrow.set(world.host('c1-n1'), 0.064)
+  expect(isMoved(world)).toBe(true)
+})
+
+test('[PL1] while the chain stands, the slowness of a master is a fault only as long as it is seen', () => {
+  const world = measured({}, false)
+  const [{ node: master }, standby] = [world.host('c1-n1'), world.host('c1-n2')]
+  const { chain, guard, peers } = standby.state
+  const { now } = contextOf(world, standby)
+  const slowness = { part: 'members', figure: 400, than: standby.node, thanFigure: 2, isSevere: true } as const
+  const stands = { about: guard.token, lateMs: 0, standsOut: false, height: chain.tip.height, result: chain.tip.result }
+  const testimony = { words: [stands, stands], needed: 2, isMissing: false }
+  const lookedAt = peers.speeds.told.get(standby.node)!.at
+  const faultIfSeen = (agoMs: number) => {
+    const slow = new Map([[master, { ...slowness, forMs: 4_000, seenAt: (lookedAt - agoMs) as Instant }]])
+    const state = { ...standby.state, peers: { ...peers, speeds: { ...peers.speeds, slow } } }
+    return lateVotes(state, master, testimony, { now, isCatchingUp: false })?.error ?? null
+  }
+  expect([0, 3_000].map(faultIfSeen)).toEqual(['late-votes', null])
 })
 
 test('[PL1] a late member is compared with the prevotes of a third member in the turns of the observer, not in its own', () => {

@@ -9,10 +9,10 @@ import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import type { Measured } from '../io.ts'
 import { longestDelayMs } from '../peers/extension.ts'
-import { linkedMasters, votingMasters } from '../peers/masters.ts'
+import { votingMasters } from '../peers/masters.ts'
 import { tellResult } from '../results/other-than-master.ts'
-import { isLeading, type NodeState, roundNow, tipHeight } from '../state.ts'
-import { votersNow } from '../voters.ts'
+import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { otherVotersBut, votersNow } from '../voters.ts'
 import type { Arrivals, Awaited } from './types.ts'
 
 /** A fast chain is only sampled. */
@@ -134,10 +134,11 @@ export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void
   const present = isLeading(state) ? ofPresentMasters(state, now) : []
   const arrivals = present.map(([cluster, one]) => [cluster, asDirect(state, cluster, one, usualTrips)] as const)
   setDelivery(step, { arrivals: new Map(arrivals.map(([cluster, one]) => [cluster, { ...one, isFresh: false }])) })
+  const liars = possibleLiars(state)
   const figures = arrivals.map(([cluster, one]) => ({
     cluster,
     token: one.token,
-    ...figureOf(state, cluster, one, now),
+    ...figureOf(state, cluster, one, liars, now),
   }))
   const stands = consensus.kind === 'running' && now - heights.heightSince >= LIMITS.missedVoteMs
   // Over its own slow line, every vote is late.
@@ -151,7 +152,7 @@ export function tellLateVotes(step: CurrentStep, { usualTrips }: Measured): void
     const others = arrivals.flatMap(([other, one]) =>
       other === cluster
         ? []
-        : figureOf(state, other, without(isEachNeeded ? [cluster, other] : [cluster], one), now).lateMs,
+        : figureOf(state, other, without(isEachNeeded ? [cluster, other] : [cluster], one), liars, now).lateMs,
     )
     const usualMs = STANDS_OUT.ofOthers * (others.length === 0 ? 0 : Math.min(...others))
     // If the lines to all nodes of that member are bad, another master there would be as late.
@@ -210,26 +211,37 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 
 /**
  * How many proposers may hold up a member on purpose. All waits of a height have one opener, so none would count while that height keeps failing. Each member
- * without a link then counts as one of the f faults. What a linked member says of itself does not count, because a liar could say it to all.
+ * without a vote in this round or the one before then counts as one of the f faults, whether it is down or only silent.
  */
 function possibleLiars(state: NodeState): number {
-  const voters = votersNow(state).length
-  const f = faultsTolerated(voters)
-  const absent = voters - 1 - linkedMasters(state).length
-  return roundNow(state) > f ? Math.max(0, f - absent) : f
+  const { consensus } = state
+  const f = faultsTolerated(votersNow(state).length)
+  if (consensus.kind !== 'running' || consensus.round <= f) return f
+  const recent = allVotes(consensus.votes).filter(({ round }) => round >= consensus.round - 1)
+  const silent = otherVotersBut(state, new Set(recent.map(({ cluster }) => cluster)))
+  return Math.max(0, f - silent.length)
 }
 
 /** A vote that is still missing counts for as long as the chain has waited for it, or has gone on without it. The time of an idle chain does not count. */
-function figureOf(state: NodeState, cluster: ClusterId, { awaited, waits, isFresh }: Arrivals, now: Instant) {
+function figureOf(
+  state: NodeState,
+  cluster: ClusterId,
+  { awaited, waits, isFresh }: Arrivals,
+  liars: number,
+  now: Instant,
+) {
   const { consensus, delivery } = state
-  const liars = possibleLiars(state)
   const counted = countedWaits(cluster, waits, liars)
   const meanMs = sum(counted) / Math.max(1, counted.length)
   const isWaiting = consensus.kind === 'running' && consensus.height === awaited?.height
   const openMs = awaited === null ? 0 : (isWaiting ? now : delivery.timedAt) - awaited.since
-  // FL3: a proposer that pretends to send its block keeps a member waiting for this long before each vote. This master may have sent both at once (FL10).
-  const isHeld = liars > 0 && awaited !== null && awaited.opener !== cluster
-  const heldMs = isHeld ? (awaited.type === 'prevote' ? 1 : 2) * longestDelayMs(awaited.round) : 0
+  const heldMs = liars === 0 || awaited === null ? 0 : longestHoldMs(cluster, awaited)
   const isMissing = openMs >= heldMs + LIMITS.missedVoteMs
   return { lateMs: Math.round(Math.max(meanMs, isMissing ? openMs : 0)), isFresh: isFresh || isMissing }
+}
+
+/** FL3: a liar can keep a member waiting for a block at a height that another member opens, and then for its prevote at any height. */
+function longestHoldMs(cluster: ClusterId, { opener, type, round }: Awaited): number {
+  const waits = Number(opener !== cluster) + Number(type === 'precommit')
+  return waits * longestDelayMs(round)
 }
