@@ -61,7 +61,7 @@ const ALL: readonly Mutant[] = [
     'failing-height-not-timed',
     'no wait counts at a height that keeps failing, although f members are absent',
     'node/delivery/arrivals.ts',
-    'Math.max(0, f - silent.length)',
+    'Math.max(0, f - otherVotersBut(state, new Set(active)).length)',
     'f',
   ),
   mutant(

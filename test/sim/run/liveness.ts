@@ -244,10 +244,14 @@ function drawAway(world: World, spec: RunSpec): Away {
   return { clusters, nodes }
 }
 
-/** RG13: until a block names the generation of a restored registry, a new master must hear each node that has promised. */
-function mayHoldBlocks(world: World, { cluster, node }: Host, { promised, generation }: FoundedRegistry): boolean {
-  const isNamed = world.nodesOf(cluster).some(({ state }) => namedToken(state).generation >= generation)
-  return promised?.includes(node) === true && !isNamed
+/** RG13: until a block names the generation of a restored registry, a new master of a voter must hear each node that has promised. */
+function mayHoldBlocks(
+  world: World,
+  { cluster, node }: Host,
+  { promised, generation, syncSet }: FoundedRegistry,
+): boolean {
+  const isNamed = syncSet.some((kept) => namedToken(world.host(kept).state).generation >= generation)
+  return promised?.includes(node) === true && !isNamed && votersOf(world).flat().includes(cluster)
 }
 
 export function heal(world: World, away: Away): void {

@@ -202,9 +202,11 @@ test('[PL1, GU2] the time that a standby has saved is added to a wait once, but 
 })
 
 test('[PL1] the waits at a height that another member opens count only after more than f failed rounds, and only while f members do not vote', () => {
-  const lateMsIn = (round: number, silent: readonly string[]) => {
+  const lateMsIn = (round: number, lastRoundOfC4: number) => {
     const tamper: WorldOptions['tamper'] = ({ cluster }, _, message) =>
-      message.t === 'proposal' || (message.t === 'vote' && silent.includes(cluster)) ? null : message
+      message.t === 'proposal' || (message.t === 'vote' && cluster === 'c4' && message.vote.round > lastRoundOfC4)
+        ? null
+        : message
     const world = settledWorld({ clusters: 4, nodes: 2, codec: false, tamper })
     for (const host of world.hosts.values()) host.traitor = true
     const host = world.host('c1-n1')
@@ -221,7 +223,7 @@ test('[PL1] the waits at a height that another member opens count only after mor
     )
     return Math.max(0, ...told)
   }
-  expect([lateMsIn(1, ['c4']), lateMsIn(2, []), lateMsIn(2, ['c4'])]).toEqual([0, 0, 900])
+  expect([lateMsIn(1, -1), lateMsIn(2, 1), lateMsIn(2, 0)]).toEqual([0, 0, 900])
 })
 
 test('[PL1] a master whose narrow line stalls the chain is replaced within 30 s, although another member is linked and never votes', () => {
@@ -237,6 +239,7 @@ test('[PL1] a master whose narrow line stalls the chain is replaced within 30 s,
   world.run(2_700)
   world.wire!.narrow.set(world.host('c1-n1'), 0.064)
   expect(isMoved(world)).toBe(true)
+  expect(errorsOf(world)).toMatchObject([{ node: 'c1-n1', score: 3 }])
 })
 
 test('[PL1] while the chain stands, the slowness of a master is a fault only as long as it is seen', () => {

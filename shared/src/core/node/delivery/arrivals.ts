@@ -9,7 +9,7 @@ import { allVotes } from '../../chain/consensus/vote-keeper.ts'
 import { type CurrentStep, sendTo, setDelivery } from '../current-step.ts'
 import type { Measured } from '../io.ts'
 import { longestDelayMs } from '../peers/extension.ts'
-import { votingMasters } from '../peers/masters.ts'
+import { linkedMasters, votingMasters } from '../peers/masters.ts'
 import { tellResult } from '../results/other-than-master.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { otherVotersBut, votersNow } from '../voters.ts'
@@ -211,15 +211,19 @@ function ofPresentMasters(state: NodeState, now: Instant): readonly (readonly [C
 
 /**
  * How many proposers may hold up a member on purpose. All waits of a height have one opener, so none would count while that height keeps failing. Each member
- * without a vote in this round or the one before then counts as one of the f faults, whether it is down or only silent.
+ * without a link, or without a vote in this round or the one before, then counts as one of the f faults.
  */
 function possibleLiars(state: NodeState): number {
   const { consensus } = state
   const f = faultsTolerated(votersNow(state).length)
   if (consensus.kind !== 'running' || consensus.round <= f) return f
-  const recent = allVotes(consensus.votes).filter(({ round }) => round >= consensus.round - 1)
-  const silent = otherVotersBut(state, new Set(recent.map(({ cluster }) => cluster)))
-  return Math.max(0, f - silent.length)
+  const recent = allVotes(consensus.votes).filter(
+    ({ round }) => round === consensus.round || round === consensus.round - 1,
+  )
+  const active = linkedMasters(state).flatMap(({ cluster }) =>
+    recent.some((vote) => vote.cluster === cluster) ? cluster : [],
+  )
+  return Math.max(0, f - otherVotersBut(state, new Set(active)).length)
 }
 
 /** A vote that is still missing counts for as long as the chain has waited for it, or has gone on without it. The time of an idle chain does not count. */
@@ -240,8 +244,8 @@ function figureOf(
   return { lateMs: Math.round(Math.max(meanMs, isMissing ? openMs : 0)), isFresh: isFresh || isMissing }
 }
 
-/** FL3: a liar can keep a member waiting for a block at a height that another member opens, and then for its prevote at any height. */
+/** FL3: a liar can keep a member waiting for a block, except in the first round of that member's own height, and then for a prevote. */
 function longestHoldMs(cluster: ClusterId, { opener, type, round }: Awaited): number {
-  const waits = Number(opener !== cluster) + Number(type === 'precommit')
+  const waits = Number(opener !== cluster || round > 0) + Number(type === 'precommit')
   return waits * longestDelayMs(round)
 }
