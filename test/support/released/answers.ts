@@ -116,6 +116,18 @@ export interface RepairAnswers {
   }
 }
 
+/** What `answers.json` also has from 0.7.0 on. */
+export interface GuardedAnswers {
+  readonly guarded: {
+    readonly master: string
+    readonly standby: string
+    /** Fenced and replaced. */
+    readonly lost: string
+    /** A time at which all certificates were valid. */
+    readonly at: number
+  }
+}
+
 /** What a control plane shows to the holder of a viewer's token. */
 export async function askRegistry(networkUrl: string, cluster: string, token: string): Promise<RegistryAnswers> {
   const url = `${networkUrl}/clusters/${cluster}`

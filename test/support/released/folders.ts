@@ -5,7 +5,15 @@ import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { loadConfig } from '../../../node-runtime/src/daemon/load-config.ts'
 import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
-import type { Answers, FaultAnswers, Held, LaterAnswers, RepairAnswers, Version4Answers } from './answers.ts'
+import type {
+  Answers,
+  FaultAnswers,
+  GuardedAnswers,
+  Held,
+  LaterAnswers,
+  RepairAnswers,
+  Version4Answers,
+} from './answers.ts'
 import { unpackFolder } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'
 
@@ -35,6 +43,11 @@ export const WITH_FAULTS = WITH_VERSION_4.filter(
 /** The releases from 0.6.0 on, whose nodes repair a wrong result, and keep a view and a promise for their control plane. */
 export const WITH_REPAIRS = WITH_FAULTS.filter(
   (release): release is typeof release & RepairAnswers => 'repaired' in release,
+)
+
+/** The releases from 0.7.0 on, which keep the log of a guarded engine, close their API, and fence nodes by name. */
+export const WITH_GUARDED = WITH_REPAIRS.filter(
+  (release): release is typeof release & GuardedAnswers => 'guarded' in release,
 )
 
 /** Unpacks one folder of a release below `folder`, and returns its path there. */

@@ -96,15 +96,10 @@ export async function keepContinuation(out: string, without: RegExp): Promise<Co
 
 async function restore(network: E2eNetwork, node: string, backup: string): Promise<void> {
   const { cluster, dataFolder } = network.node(node).files
-  const recovery = async (...words: string[]) => {
-    const { status, errors } = await operate(network, cluster, 'recovery', ...words, '--yes')
-    if (status !== 0) throw new Error(errors)
-  }
   rmSync(dataFolder, { recursive: true })
   cpSync(backup, dataFolder, { recursive: true })
   network.start(node)
   await waitFor(node, WAIT_MS_MAX, async () => (await network.status(node)) !== null)
-  await recovery('allow-data-loss', node)
-  await network.master(cluster)
-  await recovery('continue', cluster)
+  const { status, errors } = await operate(network, cluster, 'recovery', 'continue', cluster, '--yes')
+  if (status !== 0) throw new Error(errors)
 }

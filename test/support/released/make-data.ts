@@ -30,6 +30,7 @@ import {
   askMasters,
   askRegistry,
   type FaultAnswers,
+  type GuardedAnswers,
   type Held,
   type LaterAnswers,
   type RepairAnswers,
@@ -40,10 +41,12 @@ import { baton, batonJson, FAR_AWAY, stopNode, WAIT_MS_MAX } from './make-comman
 import { keepContinuation } from './make-continuation.ts'
 import { keepEnds } from './make-ends.ts'
 import { keepErrors } from './make-errors.ts'
+import { keepGuarded } from './make-guarded.ts'
 import { keepLedger } from './make-ledger.ts'
 import { keepRepair } from './make-repair.ts'
 import { keepSigners } from './make-signers.ts'
 import { keepShares, keepStoppedLast, keepValidator } from './make-validator.ts'
+import { keepWaiting } from './make-waiting.ts'
 import { packFolder } from './packed.ts'
 import { redoSegments } from './redo-segments.ts'
 
@@ -77,6 +80,8 @@ const [continued, signers, stoppedLast, ends] = await Promise.all([
   keepEnds(join(out, 'ends')),
 ])
 const repaired = await keepRepair(join(out, 'repaired'), NOT_KEPT)
+const guarded = await keepGuarded(join(out, 'guarded'), NOT_KEPT)
+await keepWaiting(join(out, 'waiting'), NOT_KEPT)
 // These nodes compare their speeds, so nothing runs beside them.
 const errors = await keepErrors(join(out, 'errors'), NOT_KEPT)
 const network = await E2eNetwork.start({ clusters: [2, 3], majorities: [C2], preset: 'metro' })
@@ -87,13 +92,13 @@ const AUTHORITY = ['--authority-url', network.authorityUrl]
 const GENESIS = ['--genesis', genesisFile]
 const NODE = ['--url', network.node('c2-n3').files.apiAddress]
 const ownerOf = (cluster: ClusterId) => owners.find((owner) => owner.cluster === cluster)!.keyFile
-const asOwner = (cluster: ClusterId) => [
+const asOwner = (cluster: ClusterId, key = ownerOf(cluster)) => [
   '--cluster',
   cluster,
   '--genesis',
   genesisFile,
   '--owner-key',
-  ownerOf(cluster),
+  key,
 ]
 
 let stopControlPlane = async () => {}
@@ -105,16 +110,19 @@ try {
   await changePolicies()
   await drill()
   await failOver()
-  const asked = await useLedger()
+  const queries = await useLedger()
   await saveProofs()
   await joinAndRevoke()
   const publicKeys = { owner: await rotateOwnerKey(), engine: sealEngineKey() }
+  // The rotation is the last transaction of the owner.
+  const searches = await searchLedger()
   const backup = ['--max-age', '36500d', '--out', at('node-backup')]
   await baton('backup', '--config', network.node('c2-n2').files.configFile, ...backup)
   await stopNodes()
   const printed = await askCommands()
-  const answers: Answers & LaterAnswers & Version4Answers & FaultAnswers & RepairAnswers = {
-    ...asked,
+  const answers: Answers & LaterAnswers & Version4Answers & FaultAnswers & RepairAnswers & GuardedAnswers = {
+    queries,
+    searches,
     ...(await askControlPlane()),
     publicKeys,
     printed,
@@ -127,6 +135,7 @@ try {
     ends,
     errors,
     repaired,
+    guarded,
   }
   await baton('control-plane', 'backup', at('control-plane/data'), '--out', at('backup'))
   await stopControlPlane()
@@ -288,7 +297,7 @@ async function failOver(): Promise<void> {
 }
 
 /** Leaves an entry of each kind in the state, and asks for them. */
-async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
+async function useLedger(): Promise<Answers['queries']> {
   const keyFiles = [ownerOf(C1), ownerOf(C2), at('submit/client.key.json')]
   const [first, second, user] = (await Promise.all(keyFiles.map((file) => loadKey(file)))) as [
     KeyPair,
@@ -320,7 +329,7 @@ async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
   )
   await execute(second, { kind: 'approve', proposal })
   const open = await propose({ kind: 'set', setting: 'units', value: 6_000 })
-  const height = await network.agreed()
+  await network.agreed()
 
   const paths = [
     ...['record/line/1', 'record/line/2', 'history/line/1', 'signatures/line/1', `proposal/${open}`],
@@ -334,6 +343,11 @@ async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
   ]
   const queries: Record<string, unknown> = {}
   for (const path of paths) queries[path] = (await client.query(path)).value
+  return queries
+}
+
+async function searchLedger(): Promise<Answers['searches']> {
+  const [first, second, height] = await Promise.all([loadKey(ownerOf(C1)), loadKey(ownerOf(C2)), network.agreed()])
   const asked: Search[] = [{ key: 'line/' }, { sender: first.publicKey }, { account: second.publicKey }]
   for (const node of KEPT) {
     await waitFor(
@@ -346,7 +360,7 @@ async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
     const { transactions } = await client.transactions(search)
     return { search, places: transactions.map(({ height, index }) => ({ height, index })) }
   })
-  return { queries, searches: await Promise.all(searches) }
+  return Promise.all(searches)
 }
 
 /** The new node never runs. */
@@ -367,7 +381,7 @@ async function rotateOwnerKey(): Promise<string> {
   const created = await batonJson<{ publicKey: string }>('key', 'create', '--passphrase', '--out', key)
   await baton('owner', 'rotate-key', ...asOwner(C1), ...AUTHORITY, '--new-owner-key', key, '--out', changes)
   const viewer = ['operator', 'create', '--role', 'viewer', '--name', 'bob', '--expires', FAR_AWAY]
-  await baton(...viewer, ...asOwner(C1), '--owner-key', key, '--owner-changes', changes, '--out', at('keys/c1.token'))
+  await baton(...viewer, ...asOwner(C1, key), '--owner-changes', changes, '--out', at('keys/c1.token'))
   await baton(...viewer, ...asOwner(C2), '--out', at('keys/c2.token'))
   return created.publicKey
 }

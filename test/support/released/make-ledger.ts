@@ -51,7 +51,7 @@ export async function keepLedger(out: string, without: RegExp): Promise<LedgerAn
 
     await execute(...CROWD.map((key) => ({ kind: 'put', key, value: key }) as const))
 
-    const [readingKey, input] = [at('files/reading.key.json'), at('loan.jsonl')]
+    const [readingKey, input] = [at('files/reading.key.json'), at('files/loan.jsonl')]
     await baton('reader', 'create', '--out', readingKey)
     await baton('reader', 'publish', readingKey, '--key', ownerKey, ...proven)
     writeFileSync(input, `${JSON.stringify({ put: { key: 'loan/7', value: 'rate 3.15' } })}\n`)

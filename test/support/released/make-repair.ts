@@ -25,12 +25,8 @@ export async function keepRepair(out: string, without: RegExp): Promise<RepairAn
   try {
     const { folder, dataFolder } = network.node(KEPT).files
     const wrongAt = await repair(network)
-    // The view then has a pause that has ended, and one that lasts.
-    for (const command of ['pause', 'resume', 'pause']) {
-      const terms = command === 'pause' ? ['--for', '10m', '--reason', 'a test'] : []
-      const { status, errors } = await operate(network, 'c1', command, 'c1', ...terms)
-      if (status !== 0) throw new Error(errors)
-    }
+    const { status, errors } = await operate(network, 'c1', 'pause', 'c1', '--for', '10m', '--reason', 'a test')
+    if (status !== 0) throw new Error(errors)
     await restoreControlPlane(network)
     await stopNode(network, KEPT)
     await keepAuthority(network, join(out, 'authority'), without)

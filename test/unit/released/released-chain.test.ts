@@ -30,7 +30,7 @@ import { resume } from '../../../node-runtime/src/ledger-tools/submit/resume.ts'
 import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
 import { ANSWERED, RELEASED, trustAt, unpackPart, unpackReleased } from '../../support/released/folders.ts'
-import { RELEASES, type Release } from '../../support/released/releases.ts'
+import { isAtLeast, RELEASES, type Release } from '../../support/released/releases.ts'
 import { startedJobs } from '../../support/started-jobs.ts'
 import { answerQuery } from '../../support/whole-forms.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
@@ -96,9 +96,9 @@ describe.each(ANSWERED)('version $version', (release) => {
   test.each(nodes)('the search index of %s finds the same transactions', async (node) => {
     const { config, store } = await open(release, node)
     const folder = config.dataFolder
-    // The index of a release has no checksums (HI3), so it is made anew.
+    // Before 0.7.0, an index has no checksums (HI3), so it is made anew.
     const file = openIndexFile(folder, 'current')
-    expect(file.indexed).toBeNull()
+    expect(file.indexed !== null).toBe(isAtLeast(release, '0.7.0'))
     file.close()
     const warnings: unknown[] = []
     const log = { warn: (warning: unknown) => void warnings.push(warning) }
@@ -130,7 +130,8 @@ describe.each(ANSWERED)('version $version', (release) => {
     const [input, file] = [join(folder, 'input.jsonl'), join(folder, 'input.jsonl.progress')]
     // The file is only appended to, so this is what a crash before the outcome of the last transaction leaves. 0.2.0 has an outcome for each line.
     const whole = readFileSync(file, 'utf8').split(/(?<=\n)/)
-    writeFileSync(file, whole.slice(0, release.version === '0.2.0' ? -6 : -2).join(''))
+    const end = release.version === '0.2.0' ? -6 : whole.findLastIndex((line) => line.startsWith('{"done"'))
+    writeFileSync(file, whole.slice(0, end).join(''))
     const storedAs = (id: string) => {
       const stored = store.transaction(id as Hash)
       if (stored === null) throw new Error('a line was signed as another transaction')

@@ -78,12 +78,13 @@ describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_
           // The token of c1 is signed with an owner key that only a stored notice names.
           const token = readFileSync(join(keys, `${cluster}.token`), 'utf8')
           const { state, events } = await askRegistry(networkUrl, cluster, token)
-          // RG8: a backup is frozen when it is first served, which is one change. It then vouches for no sync set.
+          // RG8: a backup is frozen when it is first served, which is one change. It then vouches for no sync set, and signs no record.
           const { frozen, version } = state as { frozen: string | null; version: number }
-          const was = before.state as { version: number }
+          const was = before.state as { version: number; record?: string }
+          const { record: _, ...unsigned } = was
           if (part === 'backup' && cluster === 'c1') expect(frozen).toMatch(/backup|copy/)
           expect(state).toMatchObject(
-            part === 'backup' && frozen !== null ? { ...was, frozen, version, recorded: null } : was,
+            part === 'backup' && frozen !== null ? { ...unsigned, frozen, version, recorded: null } : was,
           )
           expect(version - was.version).toBeOneOf([0, 1])
           const { own } = RELEASED.find(({ version, node }) => version === release.version && node === `${cluster}-n2`)!

@@ -15,6 +15,7 @@ import { isOtherArchive } from '../../../node-runtime/src/daemon/chain/archive/i
 import { isInSeries } from '../../../node-runtime/src/daemon/chain/retention/backup-note.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { Progress } from '../../../node-runtime/src/ledger-tools/submit/progress.ts'
 import { openArchive } from '../../../node-runtime/src/operator/archive/open-archive.ts'
 import { verifyArchive } from '../../../node-runtime/src/operator/archive/verify-archive.ts'
 import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
@@ -24,6 +25,7 @@ import {
   unpackPart,
   unpackReleased,
   WITH_FAULTS,
+  WITH_GUARDED,
   WITH_REPAIRS,
   WITH_VERSION_4,
 } from '../../support/released/folders.ts'
@@ -145,3 +147,12 @@ test.each(WITH_REPAIRS)(
     expect(height).toBeGreaterThan(release.ledger.modules[1]!.from)
   },
 )
+
+test.each(WITH_GUARDED)('the progress file of version $version shows that its records were sealed', (release) => {
+  const read = new Progress(
+    join(unpackPart(release, 'ledger/files', temporaryFolder()), 'loan.jsonl.progress'),
+    'a run',
+  )
+  onTestFinished(() => read.close())
+  expect([read.isSealed, read.executed.total]).toEqual([true, 1])
+})

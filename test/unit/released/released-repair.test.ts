@@ -13,6 +13,7 @@ import { coreConfig } from '../../../node-runtime/src/daemon/core-config.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { repairedAt, settleAsides, wrongDatabases } from '../../../node-runtime/src/daemon/store/set-aside.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { trustAt, unpackPart, unpackReleased, WITH_REPAIRS } from '../../support/released/folders.ts'
 import { askKeptAuthority } from '../../support/released/kept-authority.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
@@ -28,7 +29,8 @@ describe.each(WITH_REPAIRS)('version $version', { timeout: 60_000 }, (release) =
   }
 
   test('[RG13] its node shows the stored view and promise, and the promise verifies', async () => {
-    expect(view).toMatchObject({ generation: 1, pause: { why: 'a test' }, resumed: [expect.any(Number)] })
+    expect(view).toMatchObject({ generation: 1, pause: { why: 'a test' } })
+    expect('resumed' in view).toBe(release.version === '0.6.0')
     const config = unpackNode()
     const [store, trust] = [openStore(config.dataFolder), trustAt(config)]
     const { chain } = openChain(config, await loadApplication(config), store)
@@ -53,9 +55,10 @@ describe.each(WITH_REPAIRS)('version $version', { timeout: 60_000 }, (release) =
     expect(wrong!.result).not.toBe(repaired!.result)
   })
 
-  test('[GU8] its repair does not delay one by this version', () => {
+  test('[GU8] its repair does not delay one by a later version', () => {
     const { dataFolder } = unpackNode()
     expect(readFileSync(join(dataFolder, 'repaired'), 'utf8')).toContain(`Baton ${release.version},`)
-    expect(repairedAt(dataFolder)).toBe(0)
+    // A release is added here before the next version is set.
+    if (release.version !== VERSION) expect(repairedAt(dataFolder)).toBe(0)
   })
 })

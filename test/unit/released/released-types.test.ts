@@ -111,13 +111,14 @@ const ALLOWED: readonly (readonly [from: RegExp, to: string])[] = [
   [/(interface ChainFacts \{[^}]*genesis: Hash) \| null/, '$1'],
 ]
 
-/** A program has only one copy of the types. So a brand, and a client that it passes to a function, must be the same in both copies. */
+/** A program has only one copy of the types. So a brand, a protected method, and a client that it passes to a function, must be the same in both copies. */
 function writeComparable({ files }: PublishedTypes, folder: string): void {
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, file)), { recursive: true })
     const comparable = ALLOWED.reduce((rest, [from, to]) => rest.replace(from, to), text)
       .replace(/(\w+): unique symbol/g, "$1: '$1'")
       .replaceAll('#private;', '')
+      .replace(/^ +protected /gm, '')
       .replace(/: BatonClient\b/g, ": 'BatonClient'")
     writeFileSync(join(folder, file), comparable)
   }
@@ -187,7 +188,7 @@ describe('the comparison', { timeout: COMPILE_MS_MAX }, () => {
   test('allows new names, optional options and arguments, and new fields of answers', () => {
     const additions = changed([
       ['export declare function readGenesis(', 'export declare function added(): void;\n…'],
-      ['export declare class BatonClient {', '… added(): void;'],
+      ['provenQuery(path: string', 'added(): void;\n…'],
       ['export interface CallOptions {', '… readonly added?: number;'],
       ['export interface BatonClientOptions {', '… readonly added?: number;'],
       ['readAccount(text: string, field?: string', '…, added?: number'],
