@@ -1,10 +1,13 @@
 /** PL1: masters that run and deliver badly, in the simulator's world. */
-import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
+import type { ClusterId, Instant, NodeId, Round } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { addVote, allVotes } from '@baton/shared/core/chain/consensus/vote-keeper'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import { tellLateVotes } from '@baton/shared/core/node/delivery/arrivals'
 import { lateVotes } from '@baton/shared/core/node/delivery/faults'
-import { roundNow } from '@baton/shared/core/node/state'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import type { Arrivals } from '@baton/shared/core/node/delivery/types'
+import { type NodeState, roundNow } from '@baton/shared/core/node/state'
+import { assert, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'
 import { violations } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
@@ -201,8 +204,11 @@ test('[PL1, GU2] the time that a standby has saved is added to a wait once, but 
   ])
 })
 
-test('[PL1] the waits at a height that another member opens count only after more than f failed rounds, and only while f members do not vote', () => {
-  const lateMsIn = (round: number, lastRoundOfC4: number) => {
+describe('while no proposal arrives', () => {
+  const [late, other] = ['c2' as ClusterId, 'c3' as ClusterId]
+
+  /** The master of c1 in that round, to which a test adds what it has seen of c2. */
+  function failingUntil(round: number, lastRoundOfC4 = Infinity) {
     const tamper: WorldOptions['tamper'] = ({ cluster }, _, message) =>
       message.t === 'proposal' || (message.t === 'vote' && cluster === 'c4' && message.vote.round > lastRoundOfC4)
         ? null
@@ -211,19 +217,74 @@ test('[PL1] the waits at a height that another member opens count only after mor
     for (const host of world.hosts.values()) host.traitor = true
     const host = world.host('c1-n1')
     world.submit(host.node, 'key')
-    expect(world.run(20_000, () => roundNow(host.state) === round)).toBe(true)
-    const [late, opener] = ['c2' as ClusterId, 'c3' as ClusterId]
-    const waits = Array(8).fill({ ms: 900, from: null, type: 'prevote', proposer: opener, opener })
-    const { token } = world.masterOf(late)!.state.guard
-    const arrivals = new Map([[late, { token, awaited: null, waits, isFresh: true }]])
-    const step = beginStep({ ...host.state, delivery: { ...host.state.delivery, arrivals } }, contextOf(world, host))
-    tellLateVotes(step, NOTHING_MEASURED)
-    const told = step.send.flatMap((one) =>
-      one.kind === 'peer' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
+    expect(world.run(20_000, () => host.state.consensus.kind === 'running' && roundNow(host.state) === round)).toBe(
+      true,
     )
-    return Math.max(0, ...told)
+    const { consensus, delivery, election, peers } = host.state
+    assert(consensus.kind === 'running')
+    const context = contextOf(world, host)
+    const { token } = world.masterOf(late)!.state.guard
+    const waits = Array(8).fill({ ms: 900, from: null, type: 'prevote', proposer: other, opener: other })
+    const lateMs = (changed: Partial<NodeState> = {}, seen: Partial<Arrivals> = { waits }) => {
+      const arrivals = new Map([[late, { token, awaited: null, waits: [], isFresh: true, ...seen }]])
+      const step = beginStep({ ...host.state, ...changed, delivery: { ...delivery, arrivals } }, context)
+      tellLateVotes(step, NOTHING_MEASURED)
+      const told = step.send.flatMap((one) =>
+        one.kind === 'peer' && one.message.t === 'votesSeen' ? one.message.lateMs : [],
+      )
+      return Math.max(0, ...told)
+    }
+    const withVoteOfC4 = (round: number) => {
+      const vote = { ...allVotes(consensus.votes)[0]!, cluster: 'c4' as ClusterId, round: round as Round }
+      return { consensus: { ...consensus, votes: addVote(consensus.votes, vote).keeper } }
+    }
+    return { height: consensus.height, now: context.now, election, peers, lateMs, withVoteOfC4 }
   }
-  expect([lateMsIn(1, -1), lateMsIn(2, 1), lateMsIn(2, 0)]).toEqual([0, 0, 900])
+
+  test('[PL1] the waits at a height that another member opens count only after more than f failed rounds, and only while f members do not vote', () => {
+    const worlds = [failingUntil(1, -1), failingUntil(2, 1), failingUntil(2, 0)]
+    expect(worlds.map(({ lateMs }) => lateMs())).toEqual([0, 0, 900])
+  })
+
+  test('[PL1] after more than f failed rounds, a member without a link is one of the f faults at once, although it has voted in this round', () => {
+    const lateMsIn = (round: number) => {
+      const { peers, lateMs, withVoteOfC4 } = failingUntil(round, -1)
+      const links = new Map([...peers.links].filter(([, cluster]) => cluster !== 'c4'))
+      return [peers, { ...peers, links }].map((peers) => lateMs({ ...withVoteOfC4(round), peers }))
+    }
+    expect([1, 2].map(lateMsIn)).toEqual([
+      [0, 0],
+      [0, 900],
+    ])
+  })
+
+  test('[PL1] a member whose only vote is for a future round counts as absent', () => {
+    const { lateMs, withVoteOfC4 } = failingUntil(2, -1)
+    expect([2, 3].map((round) => lateMs(withVoteOfC4(round)))).toEqual([0, 900])
+  })
+
+  test.each([
+    ['prevote', 0, late, 0],
+    ['prevote', 0, other, 1],
+    ['prevote', 2, late, 3],
+    ['prevote', 2, other, 3],
+    ['precommit', 0, late, 1],
+    ['precommit', 0, other, 2],
+    ['precommit', 2, late, 6],
+    ['precommit', 2, other, 6],
+  ] as const)(
+    '[PL1, FL3] a missing %s of c2 in round %i, if %s opens the height, counts only after a hold of %i steps',
+    (type, round, opener, steps) => {
+      const { height, now, election, lateMs } = failingUntil(round)
+      const lateMsAfter = (ms: number) => {
+        const since = (now - ms) as Instant
+        const awaited = { height, round: round as Round, type, proposer: opener, opener, since }
+        return lateMs({ election: { ...election, awakeSince: since } }, { awaited })
+      }
+      const dueMs = steps * LIMITS.delayedStepMs + LIMITS.missedVoteMs
+      expect([dueMs - 1, dueMs].map(lateMsAfter)).toEqual([0, dueMs])
+    },
+  )
 })
 
 test('[PL1] a master whose narrow line stalls the chain is replaced within 30 s, although another member is linked and never votes', () => {
