@@ -108,7 +108,8 @@ describe.each(WITH_GUARDED)('version $version', { timeout: 60_000 }, (release) =
     expect(await askKeptAuthority(unpack('waiting/unfounded'), 'clusters/c1')).toMatchObject({
       state: null,
       heard: [{ node: 'c1-n1' }],
-      awaited: expect.arrayContaining(['c1-n2']),
+      // The founder too: what it has shown counts only while its session lasts.
+      awaited: ['c1-n1', 'c1-n2'],
     })
   })
 })

@@ -1,5 +1,5 @@
 /** What a node stores from 0.6.0 on: the view and the promise for a restore of its registry, and what a repair of a wrong result leaves. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, Instant } from '@baton/shared/base/ids'
@@ -55,10 +55,14 @@ describe.each(WITH_REPAIRS)('version $version', { timeout: 60_000 }, (release) =
     expect(wrong!.result).not.toBe(repaired!.result)
   })
 
-  test('[GU8] its repair does not delay one by a later version', () => {
+  test('[GU8] its repair delays another one only under the same versions of Baton and Node', () => {
     const { dataFolder } = unpackNode()
-    expect(readFileSync(join(dataFolder, 'repaired'), 'utf8')).toContain(`Baton ${release.version},`)
+    const file = join(dataFolder, 'repaired')
+    const program = readFileSync(file, 'utf8')
+    expect(program).toContain(`Baton ${release.version},`)
     // A release is added here before the next version is set.
-    if (release.version !== VERSION) expect(repairedAt(dataFolder)).toBe(0)
+    const isPresent = release.version === VERSION
+    const isSameNode = program.includes(`Node ${process.version},`)
+    expect(repairedAt(dataFolder)).toBe(isPresent && isSameNode ? statSync(file).mtimeMs : 0)
   })
 })
