@@ -88,7 +88,7 @@ describe('a network that is founded by the manual', () => {
     const FINGERPRINT = /^fingerprint: (\S+)$/m.exec(await c1.done(founding('baton network review')))![1]!
     await plane.done(founding('baton control-plane write'))
     await plane.done('mv tls.pem tls.key control-plane/')
-    plane.serve(founding('baton control-plane run').replace(/ --certificate.*/, ''))
+    plane.serve(founding('baton control-plane run').replace(/ --listen.*/, ''))
     await c1.shown(founding('baton control-plane check'), /2 of 2 answer/)
     for (const host of nodes) {
       await host.done(founding('baton network configure', { FINGERPRINT, ...on(host) }))

@@ -227,7 +227,7 @@ function addControlPlane(program: Command) {
     .option('--data <folder>', 'folder for the registries (default: data in the folder)')
     .option(
       '--listen <address>',
-      'host:port for the nodes (default: 0.0.0.0:8787 with a certificate, else 127.0.0.1:8787)',
+      'host:port for the nodes (default: 127.0.0.1:8787, or 0.0.0.0:8787 if it uses tls.pem in the folder)',
     )
     .option(
       '--certificate <file>',

@@ -47,11 +47,13 @@ async function serve(running: ControlPlane, stopped: AbortSignal, log: Log): Pro
 
 function settingsOf(folder: string, options: RunOptions): ControlPlaneOptions {
   const tlsFiles = tlsIn(folder, options)
+  // The packaged service has no options, so a certificate in its folder is what opens it to other hosts.
+  const isOpen = tlsFiles !== null && options.certificate === undefined
   return {
     network: readControlPlane(folder),
     authorityKeyJwk: readSecret(options.authorityKey),
     data: options.data ?? join(folder, 'data'),
-    listen: addressIn(options.listen ?? (tlsFiles === null ? '127.0.0.1:8787' : '0.0.0.0:8787')),
+    listen: addressIn(options.listen ?? (isOpen ? '0.0.0.0:8787' : '127.0.0.1:8787')),
     tlsFiles,
     clientAddressHeader: options.clientAddressHeader ?? null,
     alerts: alertsIn(options),
