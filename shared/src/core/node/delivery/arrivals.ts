@@ -220,9 +220,8 @@ function possibleLiars(state: NodeState): number {
   const recent = allVotes(consensus.votes).filter(
     ({ round }) => round === consensus.round || round === consensus.round - 1,
   )
-  const active = linkedMasters(state).flatMap(({ cluster }) =>
-    recent.some((vote) => vote.cluster === cluster) ? cluster : [],
-  )
+  const voted = new Set(recent.map(({ cluster }) => cluster))
+  const active = linkedMasters(state).flatMap(({ cluster }) => (voted.has(cluster) ? cluster : []))
   return Math.max(0, f - otherVotersBut(state, new Set(active)).length)
 }
 
