@@ -134,7 +134,7 @@ test(
     writeFileSync(changes, `${continuation}\n`)
     expect((await ask('--owner-changes', changes)).stderr).toContain('is rolled back')
     expect((await baton('export', 'blocks', '--archive', archive, '--owner-changes', changes)).stderr).toContain(
-      'is given up',
+      'is rolled back',
     )
     expect((await baton('block', '1', '--owner-changes', changes)).stderr).toContain('add --archive')
 
