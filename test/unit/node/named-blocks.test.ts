@@ -291,4 +291,24 @@ describe('a missing link between two masters', () => {
     expect(new Set(precommits).size).toBe(4 * 8)
     expectUndisturbed(world, since)
   })
+
+  test('[FL8 FL10] makes no master skip the other, although the longer way takes more time than a question', () => {
+    const world = twoSites({ wire: { mbit: 1_000, delayMs: 40 } })
+    world.cut('c1-n1', 'c2-n1')
+    world.run(1_000)
+    writeBlocks(world, 8, 10)
+    const since = world.now
+    writeBlocks(world, 8, 10)
+    expect(eventsSince(world, since, 'timedOut')).toEqual([])
+  })
+
+  test('[FL2] costs no turn, because a master that has the proposal and lacks a vote fetches the decided block', () => {
+    const world = twoSites()
+    world.cut('c1-n1', 'c2-n1')
+    world.run(1_000)
+    const since = world.now
+    writeBlocks(world, 4)
+    expect(eventsSince(world, since, 'catching-up')).not.toEqual([])
+    for (const { event } of eventsSince(world, since, 'decided')) expect(event).toMatchObject({ round: 0 })
+  })
 })

@@ -42,7 +42,8 @@ export function fetchIfBehind(step: CurrentStep): boolean {
 
 /** FL2: votes pass proposals, so the others may have decided a block that is still arriving here. This master then decides it by those votes. */
 function awaitsProposal(step: CurrentStep, ahead: number): boolean {
-  const { delays } = step.state.peers
-  if (ahead >= tipHeight(step.state) + LIMITS.heightsAhead) return false
-  return extensionMs(step, delays.since, delays.arrivingAt) > 0
+  const { consensus, peers } = step.state
+  const hasArrived = consensus.kind === 'running' && consensus.proposals.has(consensus.round)
+  if (hasArrived || ahead >= tipHeight(step.state) + LIMITS.heightsAhead) return false
+  return extensionMs(step, peers.delays.since, peers.delays.arrivingAt) > 0
 }
