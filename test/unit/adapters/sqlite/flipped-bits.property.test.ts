@@ -7,6 +7,7 @@ import { sha256 as hash } from '@baton/shared/base/crypto/hash-node'
 import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
+import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
 import { describe, expect, test, vi } from 'vitest'
@@ -118,12 +119,19 @@ function inColumn(table: string, column: string, where = 'true'): Flip {
     const bytes = typeof value === 'number' ? Buffer.of(value) : Buffer.from(value as string)
     const at = random.integer(bytes.length)
     const changed = flipped(bytes, at, random.integer(7))
+    if (column === 'certificate' && voidsVote(changed)) return 'nothing'
     const typed = typeof value === 'number' ? value ^ bytes[0]! ^ changed[0]! : changed
     database
       .prepare(`UPDATE OR IGNORE ${table} SET ${column} = ? WHERE rowid = ?`)
       .run(typeof value === 'string' ? String(changed) : typed, row!)
     return `row ${row}, byte ${at}`
   }
+}
+
+/** NW3: a vote with a lower token is void, so the certificate is another valid one if it has a vote to spare. All masters here have epoch 1. */
+function voidsVote(certificate: Uint8Array): boolean {
+  const read = decodeCertificate(certificate)
+  return read.ok && read.value.votes.some(({ epoch }) => epoch < 1)
 }
 
 function inFile(...names: string[]): Flip {
@@ -167,7 +175,7 @@ const COLUMNS = {
   log: ['position', 'epoch', 'hash', 'body'],
 }
 
-/** What no hash shows: a row of the history of tokens whose key has changed seems not to exist. The answer then has no evidence, and so no proof. */
+/** What no hash shows: if the key of the entry that begins the history of tokens has changed, the store seems to have no history. The answer then has no evidence, and so no proof. */
 const LOST_TOKENS = /"evidence":null/
 const MAY_LOSE_TOKENS = ['state.key', 'the file of the database']
 
@@ -177,6 +185,9 @@ test.each<[string, Flip]>([
   ),
   ['the id of a transaction', inId],
   ['a record', inColumn('state', 'value', ORDER)],
+  ['the head of the history of tokens', inColumn('state', 'value', "key = 'sys/tokens-changed'")],
+  ['the key of a row of that history', inColumn('state', 'key', "key LIKE 'sys/tokens/%'")],
+  ['the receipt of an earlier version', inColumn('transactions', 'receipt', 'height = 2 AND position = 0')],
   ['the key of a record', inColumn('state', 'key', ORDER)],
   ['the file of the database', inFile('node.db')],
   ['a redo file', inFile('node.db-redo', 'node.db-redo2')],

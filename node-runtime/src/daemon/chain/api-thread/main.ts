@@ -63,7 +63,7 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       index = openIndex(settings, reader, { load: mainThread.load, log, note: noteOf('index'), failed })
       const members = followStored(sha256, settings.founding, reader)
       const checkSignatures = storedSignatures(reader, members)
-      const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
+      const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed: chainReadFailed })
       const earlier = await openEarlierBlocks(settings, reader, log)
       api = await serveApi(
         catchingUp(mainThread, reader),
@@ -133,13 +133,19 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
     if (height !== null) void mainThread.blockDamaged(height, (error as Error).message)
   }
 
+  /** Not for the index, whose own damage is none of the state. */
+  function chainReadFailed(error: unknown): void {
+    if (isStateDamage(error)) void mainThread.stateDamaged(error.message)
+    else failed(error)
+  }
+
   /** HI3: the repair of a damaged id begins when a client's question finds it. */
   function reporting(chain: ReadOnlyChain): ReadOnlyChain {
     function checkAbsent(id: Hash): void {
       try {
         chain.checkAbsent?.(id)
       } catch (error) {
-        if (isStateDamage(error)) void mainThread.stateDamaged(error.message)
+        chainReadFailed(error)
         throw error
       }
     }

@@ -10,7 +10,7 @@ import { checkCertificate, lookupIn } from '@baton/shared/core/chain/blocks/chec
 import { credentialsAt } from '@baton/shared/core/chain/blocks/token-history'
 import { applyMasterships, emptyTokens } from '@baton/shared/core/chain/blocks/tokens'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
-import { type CheckedHeader, readOf } from '@baton/shared/core/chain/state/stored-block'
+import type { CheckedHeader } from '@baton/shared/core/chain/state/stored-block'
 import { damagedBlock } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
@@ -20,7 +20,7 @@ import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { peekGrant } from '@baton/shared/trust/credential'
 import { ed25519Verifier } from '../verifier/verifier.ts'
 
-/** The check throws as `checkStoredBlock` does. It passes a block of a store that has no history of tokens. */
+/** The check throws as `checkStoredBlock` and `credentialsAt` do. It passes a block of a store that has no history of tokens. */
 export function storedSignatures(
   reader: Pick<ChainReader, 'stateValue'>,
   members: () => MemberList,
@@ -43,7 +43,7 @@ export function storedSignatures(
 
   return ({ block, certificate: bytes }) => {
     const { height } = block.header
-    const credentials = readOf(height, () => credentialsAt(reader, height))
+    const credentials = credentialsAt(reader, height)
     if (credentials === null) return
     const table = applyMasterships(sha256, emptyTokens(sha256, members(), height), credentials.flatMap(mastershipIn))
     const certificate = decodeCertificate(bytes)

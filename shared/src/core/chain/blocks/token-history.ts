@@ -3,7 +3,7 @@ import { encodeCanonical } from '../../../base/codec/cbor.ts'
 import type { FieldReader } from '../../../base/codec/field-reader.ts'
 import type { Credential, Height } from '../../../base/ids.ts'
 import { LIMITS } from '../../../base/limits.ts'
-import { storedField } from '../state/stored-field.ts'
+import { damaged, storedField } from '../state/stored-field.ts'
 import type { ChainReader, LedgerWrite } from '../store.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 import { credentialsOf, type TokenTable } from './tokens.ts'
@@ -60,10 +60,18 @@ export function credentialsChangedAt(reader: Reader, height: Height): readonly C
   return storedField(reader.stateValue(historyKey(height)), readRow)?.credentials ?? []
 }
 
-/** The credentials for the token table after the block of this height, sorted by cluster. Null when the store does not have them. */
+/**
+ * The credentials for the token table after the block of this height, sorted by cluster. Null when the history begins later.
+ * @throws BatonError STORAGE_DAMAGED when it ends at a row that is missing (HI3)
+ */
 export function credentialsAt(reader: Reader, height: Height): readonly Credential[] | null {
-  for (const row of rowsFrom(reader, changedAt(reader))) if (row.height <= height) return row.credentials
-  return null
+  let oldest: { readonly before: Height } | null = null
+  for (const row of rowsFrom(reader, changedAt(reader))) {
+    if (row.height <= height) return row.credentials
+    oldest = row
+  }
+  if (oldest === null ? reader.stateValue(CHANGED_KEY) === null : oldest.before === 0) return null
+  throw damaged('a row of the history of tokens is missing')
 }
 
 function readRow(fields: FieldReader) {

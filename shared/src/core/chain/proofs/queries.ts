@@ -17,7 +17,7 @@ import { checkEntry, checkedRows } from '../state/checked-state.ts'
 import { transactionNotHere } from '../state/first-block.ts'
 import { endOfPrefix } from '../state/key-order.ts'
 import { hashKey } from '../state/state-tree.ts'
-import { readOf } from '../state/stored-block.ts'
+import { checkStoredBlock, readOf } from '../state/stored-block.ts'
 import { storedResultParts } from '../state/stored-chain.ts'
 import { damagedBlock } from '../state/stored-field.ts'
 import type { ChainReader } from '../store.ts'
@@ -67,7 +67,14 @@ export interface QueryContext {
 export function* answerYielding(chain: ChainState, path: string, context: QueryContext): LongWork<Result<QueryAnswer>> {
   const { hash, reader, application } = context
   const keys = new Set<string>()
-  const outcome = application.query(path, notingView(queryView(hash, reader, chain), keys))
+  const view = notingView(queryView(hash, reader, chain), keys)
+  const heights = new Set<Height>()
+  const executed: QueryView['executed'] = (id) => {
+    const found = view.executed(id)
+    if (found !== null) heights.add(found.receipt.height)
+    return found
+  }
+  const outcome = application.query(path, { ...view, executed })
   if (!outcome.ok) return failure(isErrorCode(outcome.code) ? outcome.code : 'BAD_REQUEST', outcome.why)
   const { rest } = outcome
   // Before the proofs: a getter may read the state.
@@ -82,6 +89,8 @@ export function* answerYielding(chain: ChainState, path: string, context: QueryC
   const proof = outcome.key === null ? null : { ...prove(outcome.key), result: parts }
   const entries = [...keys].filter((key) => key !== outcome.key).map(prove)
   const reads = { result: certifiedParts(hash, reader, chain) ?? parts, entries }
+  // HI3: only its whole block shows that a receipt is unchanged. A history, which `rest` reads, checks each version against the next instead.
+  for (const read of [...heights]) yield* checkStoredBlock(hash, reader, read)
   return success({ path, height, result, value: rest === undefined ? atOnce : yield* rest, proof, reads })
 }
 
