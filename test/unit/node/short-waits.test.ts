@@ -203,6 +203,12 @@ test.each([
   expect([...passed.state.heights.leaderless]).toEqual(skipped)
 })
 
+test.each(TURNS)('[FL10] a member whose links have just closed loses its turn early (turn %i)', (turn) => {
+  const world = twoSites(turn)
+  for (const node of ['c2-n1', 'c2-n2']) world.kill(node)
+  expect(waitAt(world, 'c1-n1')).toBeLessThan(350)
+})
+
 test('[FL10] a proposer that is far away keeps its turns', () => {
   const world = twoSites(8, { wire: { mbit: 1_000, delayMs: 60 } })
   expect(eventsOf(world.host('c1-n1'), 'roundEntered').filter(({ round }) => round > 0)).toEqual([])

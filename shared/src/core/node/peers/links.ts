@@ -23,3 +23,8 @@ export function noteLink(step: CurrentStep, input: Extract<NodeInput, { kind: 'l
 export function noteRoundTrips(step: CurrentStep, measured: ReadonlyMap<NodeId, number>): void {
   setPeers(step, { roundTripsMs: new Map([...step.state.peers.roundTripsMs, ...measured]) })
 }
+
+/** FL10: a master whose link stays closed is no longer asked whether it takes its turn, because its proposals may come the longer way (FL8). */
+export function forgetRoundTrip(step: CurrentStep, master: NodeId | undefined): void {
+  setPeers(step, { roundTripsMs: new Map([...step.state.peers.roundTripsMs].filter(([node]) => node !== master)) })
+}
