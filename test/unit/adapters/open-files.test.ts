@@ -28,5 +28,5 @@ test('[LM2] a usual limit changes nothing, and one that is too low for the node 
     })
   }
   expect(nodeFiles(withPeers(100), 256).warning).toContain('too few for its database and its 100 peers')
-  expect([entranceFiles(1_024).connections, entranceFiles(65_536).warning]).toEqual([464, null])
+  expect([entranceFiles(1_024).connections, entranceFiles(65_536).warning]).toEqual([309, null])
 })

@@ -49,12 +49,12 @@ export function nodeFiles({ peers }: { readonly peers: readonly unknown[] }, lim
   return { limit, clients, strangers, warning }
 }
 
-/** The connections that an own control plane accepts. Each needs a second one to workerd. */
+/** The connections that an own control plane accepts. workerd has the same limit: it takes two files for each, and a third of the files is left for its databases. */
 export function entranceFiles(limit = openFilesLimit()): {
   readonly connections: number
   readonly warning: string | null
 } {
-  const connections = within(((limit ?? Number.MAX_SAFE_INTEGER) - OWN_FILES) / 2, ENTRANCE_CONNECTIONS_MAX)
+  const connections = within(((limit ?? Number.MAX_SAFE_INTEGER) - OWN_FILES) / 3, ENTRANCE_CONNECTIONS_MAX)
   const warning = `the control plane may open only ${limit} files, so it accepts ${connections} connections, not ${ENTRANCE_CONNECTIONS_MAX}: ${RAISE}`
   return { connections, warning: connections < ENTRANCE_CONNECTIONS_MAX ? warning : null }
 }
