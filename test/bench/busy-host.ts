@@ -25,7 +25,7 @@ export async function measureBusyHost(minutes: number): Promise<BusyHostFigures>
     await network.whole()
     const before = await epochs(network)
     const load = await SteadyLoad.start(network, { perSecond: LOAD_PER_SECOND })
-    other = spawn(process.execPath, [SIMULATOR, '--hours', String(minutes / 60), '--no-corpus'], {
+    other = spawn(process.execPath, [SIMULATOR, '--restoring', '--hours', String(minutes / 60), '--no-corpus'], {
       stdio: ['ignore', 'inherit', 'inherit'],
     })
     await once(other, 'exit')
