@@ -261,6 +261,12 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     readCorpus().find(({ spec }) => spec.seed === 2892)!.spec,
     ['node/heights/own-acts.ts', '[...input.acts, ...known.seen]', '[...(counts ? input.acts : []), ...known.seen]'],
   ),
+  defect(
+    'shorter-standby-believed',
+    'a standby is believed although the lost log of another one was longer',
+    readCorpus().find(({ spec }) => spec.seed === 242865570)!.spec,
+    ['mastership/registry/eligibility/recovery.ts', 'standbys.filter((node) => !short.includes(node))', '[]'],
+  ),
   defect('mark-not-signed', 'a restore does not take the mark from the grant', sceneSpec('onlyLog'), [
     ADOPT,
     'grant.lastClean ?? ',

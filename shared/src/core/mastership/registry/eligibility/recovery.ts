@@ -82,17 +82,21 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   return { lastClean: { ...clean, ...lost } }
 }
 
-/** A standby had its entries from the master, which is first in the sync set. So where the standby's log is lost, the master's must be as long. */
+/**
+ * A standby had its entries from the master, which is first in the sync set. So where the standby's log is lost, the master's must be as long. If that
+ * is lost too, nothing shows that those entries were never held, so the logs of the other standbys must be as long.
+ */
 function lengthsWithout(
-  { syncSet: [master], lengths }: LastClean,
+  { syncSet: [master, ...standbys], lengths }: LastClean,
   short: readonly NodeId[],
 ): Pick<LastClean, 'lengths'> {
-  if (master === undefined || lengths === undefined || short.includes(master)) return {}
-  const length = Math.max(
-    0,
-    ...lengths.flatMap((one) => (one.node === master || short.includes(one.node) ? one.length : [])),
-  )
-  return { lengths: [{ node: master, length }, ...lengths.filter(({ node }) => node !== master)] }
+  if (master === undefined || lengths === undefined) return {}
+  const lengthOf = (node: NodeId) => lengths.find((one) => one.node === node)?.length ?? 0
+  const lost = standbys.filter((node) => short.includes(node)).map(lengthOf)
+  const left = short.includes(master) ? standbys.filter((node) => !short.includes(node)) : [master]
+  if (lost.length === 0) return {}
+  const raised = left.map((node) => ({ node, length: Math.max(lengthOf(node), ...lost) }))
+  return { lengths: [...raised, ...lengths.filter(({ node }) => !left.includes(node))] }
 }
 
 interface SignOfLife {
