@@ -24,7 +24,8 @@ export function noteRoundTrips(step: CurrentStep, measured: ReadonlyMap<NodeId, 
   setPeers(step, { roundTripsMs: new Map([...step.state.peers.roundTripsMs, ...measured]) })
 }
 
-/** FL10: a master whose link stays closed is no longer asked whether it takes its turn, because its proposals may come the longer way (FL8). */
-export function forgetRoundTrip(step: CurrentStep, master: NodeId | undefined): void {
-  setPeers(step, { roundTripsMs: new Map([...step.state.peers.roundTripsMs].filter(([node]) => node !== master)) })
+/** FL10: a master whose link stays closed is no longer asked whether it takes its turn, because its proposals may come the longer way (FL8). Nor is a successor without a link. */
+export function forgetUnlinkedTrips(step: CurrentStep): void {
+  const { links, roundTripsMs } = step.state.peers
+  setPeers(step, { roundTripsMs: new Map([...roundTripsMs].filter(([node]) => links.has(node))) })
 }
