@@ -265,7 +265,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     'shorter-standby-believed',
     'a standby is believed although the lost log of another one was longer',
     readCorpus().find(({ spec }) => spec.seed === 242865570)!.spec,
-    ['mastership/registry/eligibility/recovery.ts', 'standbys.filter((node) => !short.includes(node))', '[]'],
+    ['mastership/registry/eligibility/recovery.ts', 'short.length > 1', 'false'],
   ),
   defect('mark-not-signed', 'a restore does not take the mark from the grant', sceneSpec('onlyLog'), [
     ADOPT,

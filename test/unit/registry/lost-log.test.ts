@@ -101,7 +101,7 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
     const cluster = emptied(A, B)
     cluster.claim(A, LOST, EMPTY_CLAIM)
     expect(cluster.registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [{ node: B, length: 10 }] },
+      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [A, B].map((node) => ({ node, length: 10 })) },
     })
     for (const from of [A, B]) {
       expect(cluster.recovered(A, { kind: 'log', from })).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
@@ -116,6 +116,25 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
     expect(cluster.recovered(A, { kind: 'log', from: B })).toEqual({ ok: true })
   })
 
+  test.each([
+    { claimants: [B], raised: A },
+    { claimants: [A, B], raised: C },
+    { claimants: [B, A], raised: C },
+  ])('[RC3 EL6] wants $raised as long as a lost log, after claims of $claimants', ({ claimants, raised }) => {
+    const cluster = foundedCluster()
+    cluster.reshape([A, B, C])
+    cluster.report(B, { durableIndex: 15 as LogIndex })
+    for (const node of claimants) {
+      for (const other of [A, B, C]) cluster.close(other)
+      cluster.now += AFTER
+      cluster.register(node)
+      cluster.report(node, EMPTY)
+      cluster.elsewhere(AFTER)
+      expect(cluster.claim(node, LOST, EMPTY_CLAIM)).toEqual({ ok: true })
+    }
+    expect(cluster.registry.recovery?.lastClean.lengths).toContainEqual({ node: raised, length: 15 })
+  })
+
   test('[RC3 EL6] drops a node that turns out to have lost its log when it gets a later grant', () => {
     const cluster = emptied(A)
     cluster.claim(A, LOST, EMPTY_CLAIM)
@@ -126,7 +145,7 @@ describe('the recovering mark of a cluster that has lost its logs', () => {
     cluster.elsewhere(AFTER)
     expect(cluster.claim(B, LOST, EMPTY_CLAIM)).toEqual({ ok: true })
     expect(cluster.registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [{ node: B, length: 10 }] },
+      lastClean: { token: token(1), syncSet: [], short: [A, B], lengths: [A, B].map((node) => ({ node, length: 10 })) },
     })
   })
 })

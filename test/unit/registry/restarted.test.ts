@@ -56,7 +56,7 @@ describe('the claim of a restarted process', () => {
     cluster.report(A, { ...RESTARTED, ...SHORT })
     expect(cluster.claim(A, OWN, { ...RESTARTED, ...SHORT })).toEqual({ ok: true })
     expect(cluster.registry.recovery).toEqual({
-      lastClean: { token: token(1), syncSet: [B], short: [A], lengths: [{ node: B, length: 10 }] },
+      lastClean: { token: token(1), syncSet: [B], short: [A], lengths: [A, B].map((node) => ({ node, length: 10 })) },
     })
   })
 

@@ -66,7 +66,7 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   })
   const lengths = registry.syncSet.flatMap((node) => {
     // The claimant too may come back with a stale disk before another node has its log.
-    if (node === claim.node) return hasWholeLog(registry, hearing, claim) ? [{ node, length: claim.durableIndex }] : []
+    if (node === claim.node && hasWholeLog(registry, hearing, claim)) return [{ node, length: claim.durableIndex }]
     const seen = newestOf(registry.acknowledged.get(node), hearing.reports.get(node)?.acknowledged)
     return seen && sameToken(seen.token, registry.lastGrant) ? [{ node, length: seen.durableIndex }] : []
   })
@@ -78,24 +78,20 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
   })
   if (short.length === 0) return registry.recovery ?? { lastClean: clean }
   const syncSet = clean.syncSet.filter((node) => !short.includes(node))
-  const lost = { syncSet, short: [...(clean.short ?? []), ...short], ...lengthsWithout(clean, short) }
-  return { lastClean: { ...clean, ...lost } }
+  const lost = [...(clean.short ?? []), ...short]
+  return { lastClean: { ...clean, syncSet, short: lost, ...lengthsWithout(clean, lost) } }
 }
 
 /**
- * A standby had its entries from the master, which is first in the sync set. So where the standby's log is lost, the master's must be as long. If that
- * is lost too, nothing shows that those entries were never held, so the logs of the other standbys must be as long.
+ * A standby had its entries from the master, which is first in the sync set. So where the standby's log is lost, the master's must be as long. Several
+ * lost logs may have a common cause, such as snapshots, so every log that is left must then be as long as each of them.
+ * @param short all lost logs, also those that earlier grants have found
  */
-function lengthsWithout(
-  { syncSet: [master, ...standbys], lengths }: LastClean,
-  short: readonly NodeId[],
-): Pick<LastClean, 'lengths'> {
-  if (master === undefined || lengths === undefined) return {}
+function lengthsWithout({ syncSet, lengths }: LastClean, short: readonly NodeId[]): Pick<LastClean, 'lengths'> {
+  if (lengths === undefined) return {}
   const lengthOf = (node: NodeId) => lengths.find((one) => one.node === node)?.length ?? 0
-  const lost = standbys.filter((node) => short.includes(node)).map(lengthOf)
-  const left = short.includes(master) ? standbys.filter((node) => !short.includes(node)) : [master]
-  if (lost.length === 0) return {}
-  const raised = left.map((node) => ({ node, length: Math.max(lengthOf(node), ...lost) }))
+  const left = (short.length > 1 ? syncSet : syncSet.slice(0, 1)).filter((node) => !short.includes(node))
+  const raised = left.map((node) => ({ node, length: Math.max(...[node, ...short].map(lengthOf)) }))
   return { lengths: [...raised, ...lengths.filter(({ node }) => !left.includes(node))] }
 }
 
