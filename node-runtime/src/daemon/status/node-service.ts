@@ -1,11 +1,8 @@
 /** The local HTTP API's view of a running node. */
 
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
-import { BatonError } from '@baton/shared/base/errors'
 import type { ClusterId, Height, Jws, NodeId } from '@baton/shared/base/ids'
-import { BOUND, type MaybeBounded, Overrun } from '@baton/shared/core/chain/execution/module-bound'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
-import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { electable } from '@baton/shared/core/mastership/election/candidates'
 import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { durableIndex } from '@baton/shared/core/mastership/guard/state'
@@ -25,6 +22,7 @@ import type {
 } from '../../api/node-service.ts'
 import { VERSION } from '../../platform/program/version.ts'
 import type { NodeConfig } from '../../setup/config/types.ts'
+import { checkedQuery } from '../chain/verification/checked-query.ts'
 import { isValidatorOnly } from '../engines/validator-only.ts'
 import type { Greetings } from '../links/greetings.ts'
 import type { Node } from '../node.ts'
@@ -40,6 +38,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
   const startedAt = clock.now()
+  const answer = checkedQuery(sha256, store)
   const stale = (isOfCluster = false) =>
     whyStale(state(), isOfCluster ? null : links(), clock.now(), membership.departure() !== null)
 
@@ -141,13 +140,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
     awaitBlock: holdReaders(host),
     *query(path) {
       try {
-        const application: MaybeBounded = applications.next(state().chain)
-        const steps = answerYielding(state().chain, path, { hash: sha256, reader: store, application })
-        const answer = yield* application[BOUND]?.query(path, steps) ?? steps
-        if (answer instanceof Overrun)
-          throw new BatonError(answer.code === 'MODULE_BUSY' ? 'BUSY' : 'BAD_REQUEST', `${answer.code}: ${answer.why}`)
-        if (!answer.ok) throw new BatonError(answer.code, answer.why)
-        return answer.value
+        return yield* answer(state().chain, applications.next(state().chain), path)
       } catch (error) {
         repair.failed(error)
         throw error

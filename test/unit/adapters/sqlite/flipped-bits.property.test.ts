@@ -8,12 +8,12 @@ import { BatonError } from '@baton/shared/base/errors'
 import type { Hash, Height } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
-import { answerYielding } from '@baton/shared/core/chain/proofs/queries'
 import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
 import { describe, expect, test, vi } from 'vitest'
 import { chainService } from '../../../../node-runtime/src/daemon/chain/api-thread/chain-service.ts'
 import { scanState } from '../../../../node-runtime/src/daemon/chain/snapshots/state-scan.ts'
 import { checkedAdmission } from '../../../../node-runtime/src/daemon/chain/transactions/checked-admission.ts'
+import { checkedQuery } from '../../../../node-runtime/src/daemon/chain/verification/checked-query.ts'
 import { chainTables } from '../../../../node-runtime/src/daemon/store/chain-tables.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { times } from '../../../checks/long.ts'
@@ -71,7 +71,7 @@ async function storedNode(isKilled = false) {
       state: () => ({ chain, results: { damage: null } }) as never,
     })
     asked('log', () => entries.slice(0, 2))
-    for (const path of paths) asked(path, () => finish(answerYielding(chain, path, { hash, reader, application })))
+    for (const path of paths) asked(path, () => finish(checkedQuery(hash, reader)(chain, application, path)))
     for (const height of [1, 2, 3]) asked(`block ${height}`, () => finish(service.block(height as Height)))
     for (const [at, signed] of sent.entries()) {
       asked(`transaction ${at}`, () => finish(service.transaction(signed.id)))
@@ -175,10 +175,6 @@ const COLUMNS = {
   log: ['position', 'epoch', 'hash', 'body'],
 }
 
-/** What no hash shows: if the key of the entry that begins the history of tokens has changed, the store seems to have no history. The answer then has no evidence, and so no proof. */
-const LOST_TOKENS = /"evidence":null/
-const MAY_LOSE_TOKENS = ['state.key', 'the file of the database']
-
 test.each<[string, Flip]>([
   ...Object.entries(COLUMNS).flatMap(([table, columns]) =>
     columns.map((column): [string, Flip] => [`${table}.${column}`, inColumn(table, column)]),
@@ -186,6 +182,7 @@ test.each<[string, Flip]>([
   ['the id of a transaction', inId],
   ['a record', inColumn('state', 'value', ORDER)],
   ['the head of the history of tokens', inColumn('state', 'value', "key = 'sys/tokens-changed'")],
+  ['the key of that head', inColumn('state', 'key', "key = 'sys/tokens-changed'")],
   ['the key of a row of that history', inColumn('state', 'key', "key LIKE 'sys/tokens/%'")],
   ['the receipt of an earlier version', inColumn('transactions', 'receipt', 'height = 2 AND position = 0')],
   ['the key of a record', inColumn('state', 'key', ORDER)],
@@ -199,8 +196,7 @@ test.each<[string, Flip]>([
   for (let round = 0; round < times(60, 4); round++) {
     let place = ''
     for (const [name, answer] of answers((folder) => (place = flip(folder, random))))
-      if (answer !== right.get(name) && !(MAY_LOSE_TOKENS.includes(kind) && LOST_TOKENS.test(answer)))
-        wrong.push(`${place}: ${name}: ${answer.slice(0, 100)} … ${answer.slice(-100)}`)
+      if (answer !== right.get(name)) wrong.push(`${place}: ${name}: ${answer.slice(0, 100)} … ${answer.slice(-100)}`)
   }
   expect(wrong).toEqual([])
 })

@@ -1,6 +1,6 @@
 /** HI3: an admission that gives a client its outcome, a refusal or an earlier receipt, rests on no damaged data. Nor does one that takes a transaction for new. The rest is checked with its block. */
 
-import type { Hash, Height } from '@baton/shared/base/ids'
+import type { Hash } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
 import type { HashFunction } from '@baton/shared/base/step'
 import type { Application } from '@baton/shared/core/chain/application'
@@ -8,10 +8,11 @@ import { type Admission, admitTransaction } from '@baton/shared/core/chain/block
 import { Trial } from '@baton/shared/core/chain/blocks/trial'
 import { checkedState } from '@baton/shared/core/chain/state/checked-state'
 import { isLacking } from '@baton/shared/core/chain/state/first-block'
-import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
+import { damagedBlock } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { NodeState } from '@baton/shared/core/node/state'
+import { storedReceipts } from '../verification/stored-receipts.ts'
 
 export interface AdmissionPorts {
   readonly state: () => NodeState
@@ -23,14 +24,10 @@ export interface AdmissionPorts {
   readonly readFailed?: (error: unknown) => void
 }
 
-/** The receipts of the last blocks that this process has executed need no check. After a switch, clients ask for those. */
-const RECENT_BLOCKS = 64
-
 /** The function throws BatonError STORAGE_DAMAGED. Gossip comes from another member, which has checked that it is new, and votes on the block too. */
 export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransaction, isGossip?: boolean) => Admission {
   const { hash, state, reader } = ports
-  const firstTip = reader.tip()
-  let lastChecked: Height | null = null
+  const checkReceipts = storedReceipts(hash, reader)
   return (signed, isGossip = false) => {
     const { chain } = state()
     const reads = new Map<string, Uint8Array | null>()
@@ -57,10 +54,9 @@ export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransact
         })?.take(signed, undefined, 'admit')
       if (!admission.ok || admission.kind !== 'executed') return admission
       const { height } = reader.transaction(signed.id)!
-      if (height > Math.max(firstTip, chain.tip.height - RECENT_BLOCKS) && height === admission.receipt.height)
-        return admission
-      if (height !== lastChecked && !isLacking(reader, height)) finish(checkStoredBlock(hash, reader, height))
-      lastChecked = height
+      if (isLacking(reader, height)) return admission
+      if (height !== admission.receipt.height) throw damagedBlock(height, `the receipt of ${signed.id} has changed`)
+      finish(checkReceipts(height))
       return admission
     } catch (error) {
       ports.readFailed?.(error)

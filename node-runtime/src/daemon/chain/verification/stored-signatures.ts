@@ -10,8 +10,9 @@ import { checkCertificate, lookupIn } from '@baton/shared/core/chain/blocks/chec
 import { credentialsAt } from '@baton/shared/core/chain/blocks/token-history'
 import { applyMasterships, emptyTokens } from '@baton/shared/core/chain/blocks/tokens'
 import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { CheckedHeader } from '@baton/shared/core/chain/state/stored-block'
-import { damagedBlock } from '@baton/shared/core/chain/state/stored-field'
+import { damaged, damagedBlock } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { MemberList } from '@baton/shared/formats/members/member-list'
 import type { Mastership } from '@baton/shared/formats/statements/types'
@@ -20,7 +21,7 @@ import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { peekGrant } from '@baton/shared/trust/credential'
 import { ed25519Verifier } from '../verifier/verifier.ts'
 
-/** The check throws as `checkStoredBlock` and `credentialsAt` do. It passes a block of a store that has no history of tokens. */
+/** The check throws as `checkStoredBlock` and `credentialsAt` do. It passes a block before the state that a node has taken, whose tokens it does not know yet. */
 export function storedSignatures(
   reader: Pick<ChainReader, 'stateValue'>,
   members: () => MemberList,
@@ -44,8 +45,12 @@ export function storedSignatures(
   return ({ block, certificate: bytes }) => {
     const { height } = block.header
     const credentials = credentialsAt(reader, height)
-    if (credentials === null) return
-    const table = applyMasterships(sha256, emptyTokens(sha256, members(), height), credentials.flatMap(mastershipIn))
+    const empty = emptyTokens(sha256, members(), height)
+    if (credentials === null) {
+      if (height < firstBlock(reader) - 1 || empty.hash === block.header.tokens) return
+      throw damaged(`the history of tokens lacks those of block ${height}`)
+    }
+    const table = applyMasterships(sha256, empty, credentials.flatMap(mastershipIn))
     const certificate = decodeCertificate(bytes)
     if (!table.ok || !certificate.ok) throw damagedBlock(height, 'its certificate or its credentials cannot be read')
     const late = certificate.value.credentials.flatMap(mastershipIn)

@@ -17,7 +17,7 @@ import { checkEntry, checkedRows } from '../state/checked-state.ts'
 import { transactionNotHere } from '../state/first-block.ts'
 import { endOfPrefix } from '../state/key-order.ts'
 import { hashKey } from '../state/state-tree.ts'
-import { checkStoredBlock, readOf } from '../state/stored-block.ts'
+import { readOf } from '../state/stored-block.ts'
 import { storedResultParts } from '../state/stored-chain.ts'
 import { damagedBlock } from '../state/stored-field.ts'
 import type { ChainReader } from '../store.ts'
@@ -63,8 +63,17 @@ export interface QueryContext {
   readonly application: Application
 }
 
-/** Uses `chain` only in the first step, so that the answer is for the tip at that time. @throws BatonError STORAGE_DAMAGED */
-export function* answerYielding(chain: ChainState, path: string, context: QueryContext): LongWork<Result<QueryAnswer>> {
+/**
+ * Uses `chain` only in the first step, so that the answer is for the tip at that time.
+ * @param receiptsAt gets the heights of the receipts that the caller must check (HI3). A history, which `rest` reads, checks each version against the next.
+ * @throws BatonError STORAGE_DAMAGED
+ */
+export function* answerYielding(
+  chain: ChainState,
+  path: string,
+  context: QueryContext,
+  receiptsAt = new Set<Height>(),
+): LongWork<Result<QueryAnswer>> {
   const { hash, reader, application } = context
   const keys = new Set<string>()
   const view = notingView(queryView(hash, reader, chain), keys)
@@ -89,8 +98,7 @@ export function* answerYielding(chain: ChainState, path: string, context: QueryC
   const proof = outcome.key === null ? null : { ...prove(outcome.key), result: parts }
   const entries = [...keys].filter((key) => key !== outcome.key).map(prove)
   const reads = { result: certifiedParts(hash, reader, chain) ?? parts, entries }
-  // HI3: only its whole block shows that a receipt is unchanged. A history, which `rest` reads, checks each version against the next instead.
-  for (const read of [...heights]) yield* checkStoredBlock(hash, reader, read)
+  for (const read of heights) receiptsAt.add(read)
   return success({ path, height, result, value: rest === undefined ? atOnce : yield* rest, proof, reads })
 }
 
