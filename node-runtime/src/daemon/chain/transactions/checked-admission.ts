@@ -8,7 +8,6 @@ import { type Admission, admitTransaction } from '@baton/shared/core/chain/block
 import { Trial } from '@baton/shared/core/chain/blocks/trial'
 import { checkedState } from '@baton/shared/core/chain/state/checked-state'
 import { isLacking } from '@baton/shared/core/chain/state/first-block'
-import { damagedBlock } from '@baton/shared/core/chain/state/stored-field'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -54,9 +53,7 @@ export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransact
         })?.take(signed, undefined, 'admit')
       if (!admission.ok || admission.kind !== 'executed') return admission
       const { height } = reader.transaction(signed.id)!
-      if (isLacking(reader, height)) return admission
-      if (height !== admission.receipt.height) throw damagedBlock(height, `the receipt of ${signed.id} has changed`)
-      finish(checkReceipts(height))
+      if (!isLacking(reader, height)) finish(checkReceipts(height))
       return admission
     } catch (error) {
       ports.readFailed?.(error)

@@ -64,6 +64,7 @@ export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim
     const report = hearing.reports.get(node)
     return report ? report.isUnheard : registry.acknowledged.get(node)?.isOpen
   })
+  // The length of a node outside the sync set shows nothing: it may not have truncated its log to the master's yet.
   const lengths = registry.syncSet.flatMap((node) => {
     // The claimant too may come back with a stale disk before another node has its log.
     if (node === claim.node && hasWholeLog(registry, hearing, claim)) return [{ node, length: claim.durableIndex }]
