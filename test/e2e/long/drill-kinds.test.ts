@@ -204,7 +204,7 @@ test(
       status: 0,
     })
     await expect.poll(() => drill(`${node} --dry-run`), { timeout: 60_000, interval: 1_000 }).toContain('could begin')
-    expect(await host.type(`baton policy show ${node}`).ended).toMatchObject({ status: 0 })
+    expect((await host.type(`baton policy show ${node}`).ended).output).toMatch(/^c1 +0 +wan/m)
     expect((await host.type(`baton network check --token c1.token ${node}`).ended).output).toContain('as it runs now')
     const crash = "--yes --stop './power.sh off' --start './power.sh on' --hold 5s --max-return 90s"
     expect(await drill(`--key ann.key.json ${node} ${crash} --out three`)).toMatch(/PASSED.*These masters stay/s)

@@ -71,10 +71,12 @@ export async function withSource<Result>(
   const central = throughControlPlane(registryReader(controlPlane, genesis, options))
   const ask = <Answer>(call: (source: PolicySource) => Promise<Answer>) =>
     call(central).catch((error) => {
+      if (!isFromNode(error) && error.code !== 'UNAUTHENTICATED') throw error
       const named = namedUrls()
-      const mayAskNodes = isFromNode(error) || (error.code === 'UNAUTHENTICATED' && named.length > 0)
-      if (!mayAskNodes) throw error
-      return withNodes(genesis, options, named.length > 0 ? named : [controlPlane], call, named)
+      return withNodes(genesis, options, named.length > 0 ? named : [controlPlane], call, named).catch((failed) => {
+        // The address may be that of a node, which needs no operator token. If no node has answered there, the token is the cause.
+        throw isFromNode(error) || named.length > 0 || failed.code === 'STALE' ? failed : error
+      })
     })
   return work({
     notices: () => ask((source) => source.notices()),
