@@ -7,22 +7,26 @@ import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, NodeId } from '@baton/shared/base/ids'
 import { finish } from '@baton/shared/base/long-work'
+import { historyKey } from '@baton/shared/core/chain/blocks/token-history'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
 import { writeRoots } from '@baton/shared/core/chain/state/stored-chain'
 import { foundingMembers } from '@baton/shared/formats/members/member-list'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { mainThreadOf } from '../../../node-runtime/src/api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../node-runtime/src/api/node-service.ts'
 import { TimeSlices } from '../../../node-runtime/src/api/time-slices.ts'
 import type { ApiThreadSettings, MainThreadCalls } from '../../../node-runtime/src/daemon/chain/api-thread/calls.ts'
-import { startApiThread } from '../../../node-runtime/src/daemon/chain/api-thread/open-api.ts'
+import { openApi, startApiThread } from '../../../node-runtime/src/daemon/chain/api-thread/open-api.ts'
 import { DATABASE_FILE } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { DEFAULT_LIMITS } from '../../../node-runtime/src/platform/memory-budget.ts'
+import { testNode } from '../../support/test-node.ts'
 import { GENESIS_HASH } from '../../support/world/network.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { createMemoryService } from '../api/memory-service.ts'
+import { chainIn, GENESIS } from '../copies/stored.ts'
 
 const world = settledWorld()
 submitsUntilAcknowledged(world, 1)
@@ -152,4 +156,44 @@ test('[API15, API16] the API thread keeps the index, and a search finds what the
   })
   store.apply([{ kind: 'block', height, ...master.store.block(height)! }, writeRoots(parts), ...executed])
   expect(await search()).toMatchObject({ indexed: height })
+}, 30_000)
+
+test('[HI3] a damaged history of tokens that the API thread meets starts the repair of the state, not that of a block', async () => {
+  const dataFolder = temporaryFolder()
+  const { store, chain } = await chainIn(dataFolder, { to: 2 })
+  onTestFinished(() => store.close())
+  const [enqueue, found, address] = [vi.fn(), vi.fn(), { host: '127.0.0.1', port: 0 }]
+  const node = testNode({
+    config: {
+      api: { names: null, files: {} },
+      listen: { api: address, peer: address },
+      advertise: { api: 'node:1', peer: 'node:2' },
+      dataFolder,
+      // Neither an index nor an archive, so that only the client's question reads a block.
+      indexTransactions: false,
+      archive: null,
+      history: {},
+      genesis: GENESIS,
+      cluster: 'c1',
+      node: 'c1-1',
+    },
+    genesisState: chain,
+    files: { clients: 64 },
+    enqueue,
+  })
+  const service = { ...createMemoryService(), readableTip: () => store.tip() }
+  const api = openApi(node, { status: service, transactions: service, disk: { room: null }, repair: { found } })
+  onTestFinished(api.stop)
+  const { port } = await api.listen()
+  const askForHeader = () => fetch(`http://127.0.0.1:${port}/v1/blocks/1/header`)
+  expect((await askForHeader()).status).toBe(200)
+  expect(enqueue).not.toHaveBeenCalled()
+
+  store.apply([{ kind: 'state', key: historyKey(1 as Height), value: null }])
+  store.flush()
+  expect(await (await askForHeader()).json()).toMatchObject({ error: 'STORAGE_DAMAGED' })
+  await expect
+    .poll(() => enqueue.mock.calls[0])
+    .toEqual([{ kind: 'damaged', why: expect.stringContaining('history of tokens') }])
+  expect(found).not.toHaveBeenCalled()
 }, 30_000)

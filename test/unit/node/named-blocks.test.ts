@@ -302,6 +302,22 @@ describe('a missing link between two masters', () => {
     expect(eventsSince(world, since, 'timedOut')).toEqual([])
   })
 
+  test('[FL8 FL10] makes no master ask a successor whose link has been closed as long as that of its master', () => {
+    const world = twoSites({ wire: { mbit: 1_000, delayMs: 40 } })
+    const [asker, successor] = [world.host('c1-n1'), world.host('c3-n2')]
+    for (const peer of ['c3-n1', 'c3-n2']) world.cut('c1-n1', peer)
+    world.run(1_000)
+    world.kill('c3-n1')
+    expect(world.run(10_000, () => world.masterOf('c3') === successor)).toBe(true)
+    // A question without a link is never sent, so only the state shows it.
+    const asked = Array.from({ length: 8 }, () => {
+      writeBlocks(world, 1, 10)
+      return asker.state.heights.askedTurn?.master
+    })
+    expect(asker.state.peers.masterships.get(successor.cluster)?.node).toBe(successor.node)
+    expect(asked).not.toContain(successor.node)
+  })
+
   test('[FL2] costs no turn, because a master that has the proposal and lacks a vote fetches the decided block', () => {
     const world = twoSites()
     world.cut('c1-n1', 'c2-n1')
