@@ -6,11 +6,8 @@ import { getPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { Height, NodeId } from '@baton/shared/base/ids'
-import { finish } from '@baton/shared/base/long-work'
 import { historyKey } from '@baton/shared/core/chain/blocks/token-history'
-import { transactionId } from '@baton/shared/core/chain/codec/transaction'
-import { checkStoredBlock } from '@baton/shared/core/chain/state/stored-block'
-import { writeRoots } from '@baton/shared/core/chain/state/stored-chain'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { foundingMembers } from '@baton/shared/formats/members/member-list'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { mainThreadOf } from '../../../node-runtime/src/api/main-thread.ts'
@@ -22,15 +19,18 @@ import { DATABASE_FILE } from '../../../node-runtime/src/daemon/store/schema.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { DEFAULT_LIMITS } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { testNode } from '../../support/test-node.ts'
-import { GENESIS_HASH } from '../../support/world/network.ts'
-import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 import { chainIn, GENESIS } from '../copies/stored.ts'
 
-const world = settledWorld()
-submitsUntilAcknowledged(world, 1)
-const master = world.masterOf('c1')!
+/** What the main thread writes when it executes the first block of a signed chain. */
+async function firstBlock() {
+  const network = await chainIn(temporaryFolder(), { to: 0 })
+  onTestFinished(() => network.store.close())
+  const apply = vi.spyOn(network.store, 'apply')
+  await network.put('key')
+  return { writes: apply.mock.lastCall![0], hash: network.chain.tip.hash }
+}
 
 async function running(
   changes: Partial<NodeService & TransactionService & Pick<MainThreadCalls, 'log'>> = {},
@@ -57,12 +57,12 @@ async function running(
     dataFolder,
     indexTransactions: true,
     archive: null,
-    genesis: world.genesis,
-    cluster: world.genesis.clusters[0]!.cluster,
+    genesis: GENESIS,
+    cluster: GENESIS.clusters[0]!.cluster,
     node: 'c1-1' as NodeId,
     connections: 64,
     memory: DEFAULT_LIMITS,
-    founding: foundingMembers(world.genesis, GENESIS_HASH),
+    founding: foundingMembers(GENESIS, genesisHash(sha256, GENESIS)),
   }
   const load = async () => ({ isBusy: false, room: null, isInSyncSet: true })
   const failed = Promise.withResolvers<unknown>()
@@ -87,11 +87,10 @@ async function running(
 
 test('[API16] a block can be read as soon as the main thread has executed it', async () => {
   const { store, url } = await running()
-  const height = 1 as Height
-  const block = master.store.block(height)!
-  store.apply([{ kind: 'block', height, ...block }])
+  const { writes, hash } = await firstBlock()
+  store.apply(writes)
   const answer = await fetch(`${url}/v1/blocks/summaries`)
-  expect(await answer.json()).toMatchObject({ blocks: [{ height, hash: block.hash }] })
+  expect(await answer.json()).toMatchObject({ blocks: [{ height: 1, hash }] })
 }, 30_000)
 
 test('[API16] the API thread speaks HTTP while the main thread is blocked, but never says for it that the node is master', async () => {
@@ -149,13 +148,8 @@ test('[API15, API16] the API thread keeps the index, and a search finds what the
   const { store, url } = await running()
   const search = async () => (await fetch(`${url}/v1/transactions?key=none`)).json()
   await expect.poll(search).toMatchObject({ indexed: 0 })
-  const height = 1 as Height
-  const { block, parts, receipts } = finish(checkStoredBlock(sha256, master.store, height))
-  const executed = block.transactions.map((bytes, index) => {
-    return { kind: 'transaction', id: transactionId(sha256, bytes), height, index, receipt: receipts[index]! } as const
-  })
-  store.apply([{ kind: 'block', height, ...master.store.block(height)! }, writeRoots(parts), ...executed])
-  expect(await search()).toMatchObject({ indexed: height })
+  store.apply((await firstBlock()).writes)
+  expect(await search()).toMatchObject({ indexed: 1 })
 }, 30_000)
 
 test('[HI3] a damaged history of tokens that the API thread meets starts the repair of the state, not that of a block', async () => {
