@@ -40,7 +40,7 @@ export type DiagnosisTexts = typeof DIAGNOSIS_TEXTS
 export const DIAGNOSIS_TEXTS = {
   problems: column('sentence') as Record<ProblemCode, (subject: string, isDown: boolean) => string>,
   acts,
-  wait: (seconds: number) => `Wait: Baton repairs this by itself within ${seconds} s.`,
+  wait: (seconds: number) => `Wait: Baton repairs this by itself within ${seconds} s, or tells you what to do.`,
   runOn: (nodes: string) => `On ${nodes}, run:`,
   operate: (cluster: string) => `With a token of ${cluster}, run:`,
   undoes: {

@@ -34,7 +34,9 @@ test('[RG6, RC4, RC5, CLI9] baton recovery continue lets the other side go on, a
   const listenedMs = performance.now() - restartedAt
   expect(listenedMs, 'a control plane that has just started knows of no loss').toBeGreaterThan(LIMITS.lostAfterMs)
   expect(await goOn('c1')).toMatchObject({ status: 65, errors: expect.stringContaining('needs a confirmation') })
-  await expect.poll(async () => (await goOn('c2', '--dry-run')).output, SLOWLY).toContain('dry run')
+  await expect
+    .poll(() => goOn('c2', '--dry-run'), SLOWLY)
+    .toMatchObject({ output: expect.stringContaining('dry run'), errors: expect.stringContaining('Blocks at stake') })
   for (const done of await Promise.all(CLUSTERS.map((cluster) => goOn(cluster, '--yes')))) {
     expect(done).toMatchObject({ status: 0, output: expect.stringContaining('votes again') })
   }

@@ -67,11 +67,12 @@ describe('an operation of an operator on the command line', () => {
     expect(output).toContain('ordered (ann: wrong results)\nmaster c1-n1')
   })
 
-  it('[CLI9] with --dry-run changes nothing', async () => {
+  it('[CLI9] with --dry-run changes nothing, and says what would be at stake', async () => {
     const { said, client } = authority([{ version: 7, master: 'c1-n1' }])
     expect(await perform(client, DANGEROUS, { dryRun: true })).toBeNull()
     expect(said.map(({ body }) => body.dryRun)).toEqual([true])
     expect(output).toContain('dry run: ordered')
+    expect(errors).toContain('c1-n1 will be replaced as master')
   })
 
   it('[CLI9] that is dangerous needs `--yes` where no one can be asked (no terminal)', async () => {

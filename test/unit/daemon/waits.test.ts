@@ -4,6 +4,7 @@ import type { ClusterId, Instant, UnixMs } from '@baton/shared/base/ids'
 import { activeAlerts, alertOf } from '@baton/shared/core/mastership/registry/alerts'
 import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
+import { explainWait } from '@baton/shared/core/mastership/registry/operators/explain-wait'
 import { explainCluster } from '@baton/shared/insight/explain-cluster'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { reportSchema } from '@baton/shared/wire/control-schemas'
@@ -185,4 +186,9 @@ test('[PV2] a report with a wait of a later version still counts', () => {
   const waits = { kind: 'logs', on: ['c1-n2'], away: [], arbiter: true, recovery: 'signer' }
   expect(reportSchema.parse({ ...report, waits })).toEqual({ ...report, waits })
   expect(reportSchema.parse({ ...report, waits: { ...waits, kind: 'new' } })).toEqual(report)
+})
+
+test('[RC3] a fallback that nothing can forestall is announced without an alternative', () => {
+  const wait = { kind: 'recovery', on: [], away: [], arbiter: true, recovery: 'automatic', isNeeded: true } as const
+  expect(explainWait({ ...wait, fallbackMs: 5_000 }, 'c1-n3', C1).ends).toEqual([expect.stringMatching(/^In 5 s, /)])
 })

@@ -39,14 +39,12 @@ export async function perform(
   const would = await client.operate(cluster, name, { ...fields, why, dryRun: true })
   const replaced = before === null || would.state?.version === before.version ? null : (replaces?.(before) ?? null)
   if (replaced !== null) printWarning(`this replaces ${replaced}`, options)
+  if (danger !== undefined) process.stderr.write(`${danger}\n`)
   if (options.dryRun === true) {
     report(would, true, options)
     return null
   }
-  if (danger !== undefined) {
-    process.stderr.write(`${danger}\n`)
-    await confirm(cluster, options.yes)
-  }
+  if (danger !== undefined) await confirm(cluster, options.yes)
   for (let attempt = 1; ; attempt += 1) {
     const now = seen === undefined ? null : (await client.status(cluster)).state
     if (before !== null && now !== null && seen?.(now) !== seen?.(before)) {

@@ -31,17 +31,19 @@ export async function continueWithout(cluster: string, given: OperationOptions):
   await connected({ cluster }, options, async ({ client }) => {
     if (!(await restoreFirst(client, cluster, options))) return
     let next = await nextStep(client, cluster)
-    if (next.operation !== null) requireConsent(cluster, next.inventory, options.giveUp)
-    if (next.operation !== null && options.dryRun !== true) {
+    if (next.operation !== null) {
+      requireConsent(cluster, next.inventory, options.giveUp)
       await client.operate(cluster, next.operation.name, {
         ...next.operation.fields,
         why: options.reason,
         dryRun: true,
       })
       process.stderr.write(`${inventoryLines(next.inventory)}\n${dangerFor(next.state, next.inventory)}\n`)
-      await confirm(cluster, options.yes)
-      // The lost nodes may have come back while the operator read that.
-      next = await nextStep(client, cluster)
+      if (options.dryRun !== true) {
+        await confirm(cluster, options.yes)
+        // The lost nodes may have come back while the operator read that.
+        next = await nextStep(client, cluster)
+      }
     }
     const { state, operation, alive, heir } = next
     if (operation === null) {

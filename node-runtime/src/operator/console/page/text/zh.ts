@@ -213,7 +213,7 @@ export const zh: Dictionary = {
           : `只有在 ${on} 已永久丢失且其主机已关机时，才可继续。`,
       decide: (_, what) => `请参阅 ${what}。`,
     },
-    wait: (seconds) => `请等待：Baton 将在 ${seconds} 秒内自动修复。`,
+    wait: (seconds) => `请等待：Baton 将在 ${seconds} 秒内自动修复，或提示下一步操作。`,
     runOn: (nodes) => `请在 ${nodes} 上运行：`,
     operate: (cluster) => `请使用 ${cluster} 的令牌运行：`,
     undoes: {

@@ -121,7 +121,8 @@ function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
     ...(wait.arbiter ? [] : [`It cannot end without the arbiter: ${ARBITER}.`]),
   ]
   if (fallbackMs !== undefined) {
-    const after = `${isNeeded ? 'Otherwise, in' : 'If no block comes for'} ${Math.ceil(fallbackMs / 1_000)} s`
+    const when = isNeeded ? (soon.length === 0 ? 'In' : 'Otherwise, in') : 'If no block comes for'
+    const after = `${when} ${Math.ceil(fallbackMs / 1_000)} s`
     return [...soon, `${after}, the master goes on with the logs that it has, and raises the alert recovery-fallback.`]
   }
   const stalled = isNeeded
