@@ -6,7 +6,6 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { pidIn } from '../../../node-runtime/src/platform/program/pid-file.ts'
 import { commandLine } from '../../../node-runtime/src/platform/program/process-of.ts'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
-import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { batonWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
@@ -186,17 +185,16 @@ test(
   '[SG4] a master whose daemon has never run, or ends within settleTime, gives way to the node that can vote',
   LONG,
   async () => {
-    await start({
-      prepared() {
-        writeFileSync(inHome(NODES[0], 'broken'), '')
-        // The time for the handover counts from the start of the nodes, which comes much later on a busy machine.
-        void waitFor('the daemon of the standby', SOON.timeout, () => daemonOf(NODES[1]) !== null)
-          .then(() => chain.allVote('v2'))
-          .then(() => rmSync(inHome(NODES[0], 'broken')))
-      },
-    })
-    const { name, epoch } = await network.master('c1')
+    await start({ prepared: () => writeFileSync(inHome(NODES[0], 'broken'), ''), waits: false })
+    const { name, epoch } = await network.master('c1', 2)
     expect(name).toBe(NODES[1])
+    // The first master has signed nothing, so the operator's order for a new key is still on its host.
+    await expect.poll(() => network.logOf(name), SOON).toContain('run baton cometbft confirm-fenced')
+    const order = ['confirm-fenced', '--signed-up-to', '0', '--yes', '--config', network.node(name).files.configFile]
+    expect(await batonWithin(SOON.timeout, 'cometbft', ...order)).toMatchObject({ status: 0 })
+    await chain.allVote('v2')
+    rmSync(inHome(NODES[0], 'broken'))
+    await enginesReady(network)
 
     breakDaemon(name)
     expect(await network.master('c1', epoch + 1)).toEqual({ name: NODES[0], epoch: epoch + 1 })
