@@ -17,6 +17,8 @@ export interface Part {
    * Of all other parts, one unit runs at a time, because they use the ports of the manual, or build in the checkout.
    */
   readonly runs?: 'alone' | 'beside-any' | undefined
+  /** Those of its files that run alone, whatever the others do. */
+  readonly alone?: readonly string[]
 }
 
 export interface Section extends Part {
@@ -220,6 +222,7 @@ function fullParts(): readonly Part[] {
       name: 'validators',
       runs: 'beside-any',
       needs: versions,
+      alone: long('cometbft-placement'),
       files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts]),
     },
     { name: 'hosts', runs: 'beside-any', needs: [...versions, 'softhsm'], files: hosts },
@@ -319,6 +322,8 @@ function fullParts(): readonly Part[] {
   const faults: Part = {
     name: 'faults',
     runs: 'beside-any',
+    // It makes one node slower than the others, which needs free processors.
+    alone: long('slow'),
     files: without(long('*'), [...landing, ...filesOf(named)]),
   }
   return [...named, faults]

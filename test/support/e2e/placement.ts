@@ -124,8 +124,9 @@ export function testPlacement(start: (options: E2eOptions) => Promise<Placed>): 
         isStarved = false
         await starving
       }
-      const errors = network.nodes.flatMap(({ files }) => network.events(files.node))
-      expect(errors.filter(({ event, master }) => event === 'master-error' && master === name)).not.toEqual([])
+      const events = network.nodes.flatMap(({ files }) => network.events(files.node))
+      const errors = events.filter(({ event, master }) => event === 'master-error' && master === name)
+      expect(errors, network.electionOf('c1')).not.toEqual([])
     })
 
     test('[SP2] replaces a master that reaches its own cluster and no other member', LONG, async () => {
