@@ -39,8 +39,8 @@ export class Validator {
     }
     const chain = await CometbftChain.create(world.path('chain'), validators, BLOCK_MS, program)
     for (const [at, { node, folder }] of nodes.entries()) {
-      const configFile = join(folder, 'baton.toml')
-      chain.giveTo({ node, folder, configFile, founder: at === 0 } as NodeFiles)
+      const [configFile, dataFolder] = [join(folder, 'baton.toml'), join(folder, 'data')]
+      chain.giveTo({ node, folder, configFile, dataFolder, founder: at === 0 } as NodeFiles)
     }
     if (world.layout.key === 'hsm') giveHsm(nodes, world.path('chain/hsm'))
     system('chown', '-R', String(SERVICE_USER), world.path('chain'))
