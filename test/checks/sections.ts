@@ -17,8 +17,6 @@ export interface Part {
    * Of all other parts, one unit runs at a time, because they use the ports of the manual, or build in the checkout.
    */
   readonly runs?: 'alone' | 'beside-any' | undefined
-  /** Those of its files that run alone, whatever the others do. */
-  readonly alone?: readonly string[]
 }
 
 export interface Section extends Part {
@@ -151,6 +149,8 @@ function fullParts(): readonly Part[] {
   const landing = filesOf(LANDING)
   const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
   const hosts = long('cometbft-shares', 'cometbft-move', 'cometbft-fork', 'cometbft-no-key', 'cometbft-steps')
+  // These make one node slower than the others, which needs free processors.
+  const [slowNodes, slowValidators] = [long('slow'), long('cometbft-placement')]
   const java = long('java-*', 'generated-clients')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-0.40', 'cometbft-1.0'] as const
   const named: readonly Part[] = [
@@ -222,9 +222,10 @@ function fullParts(): readonly Part[] {
       name: 'validators',
       runs: 'beside-any',
       needs: versions,
-      alone: long('cometbft-placement'),
-      files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts]),
+      files: without(long('*cometbft*'), [...landing, ...hangs, ...votes, ...hosts, ...slowValidators]),
     },
+    { name: 'validators', runs: 'alone', needs: versions, files: slowValidators },
+    { name: 'faults', runs: 'alone', files: slowNodes },
     { name: 'hosts', runs: 'beside-any', needs: [...versions, 'softhsm'], files: hosts },
     { name: 'cosmos', runs: 'beside-any', needs: ['cometbft-0.38', 'sdkd'], files: long('cosmos-sdk') },
     { name: 'hangs', runs: 'beside-any', needs: versions, files: hangs },
@@ -322,8 +323,6 @@ function fullParts(): readonly Part[] {
   const faults: Part = {
     name: 'faults',
     runs: 'beside-any',
-    // It makes one node slower than the others, which needs free processors.
-    alone: long('slow'),
     files: without(long('*'), [...landing, ...filesOf(named)]),
   }
   return [...named, faults]

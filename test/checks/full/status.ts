@@ -38,10 +38,8 @@ export function isLight({ name }: Unit): boolean {
 }
 
 export function unitsOf(parts: readonly Part[]): readonly Unit[] {
-  return parts.flatMap(({ name: part, needs = [], runs, alone = [], commands = [], files = [] }) =>
-    [...commands, ...files].map((name) => {
-      return { name, part, needs, runs: alone.includes(name) ? 'alone' : runs, isCommand: commands.includes(name) }
-    }),
+  return parts.flatMap(({ name: part, needs = [], runs, commands = [], files = [] }) =>
+    [...commands, ...files].map((name) => ({ name, part, needs, runs, isCommand: commands.includes(name) })),
   )
 }
 

@@ -1,7 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { runSideBySide } from '../../checks/full/side-by-side.ts'
-import { unitsOf } from '../../checks/full/status.ts'
 import type { Part } from '../../checks/sections.ts'
 
 const RUNS: Readonly<Record<string, Part['runs']>> = { a: 'alone', b: 'beside-any' }
@@ -35,9 +34,4 @@ test('units that may use the same ports or folders never meet', async () => {
 
 test('a unit that needs the machine neither gets company nor joins any', async () => {
   expect(await startsOf('a1 b1 a2', true)).toEqual(['a1', 'b1', 'a2'])
-})
-
-test('a file that its part names as alone runs alone, and the others do not', () => {
-  const units = unitsOf([{ name: 'faults', runs: 'beside-any', alone: ['slow'], files: ['slow', 'twins'] }])
-  expect(units.map(({ runs }) => runs)).toEqual(['alone', 'beside-any'])
 })
