@@ -161,7 +161,7 @@ function openDaemon(world: World, host: Host, controlPlaneSite: string) {
     on: (_: 'event', listener: (event: NodeEvent) => void) => listeners.push(listener),
     ...{ job: ignore, emit: ignore, metrics: { set: ignore }, log: { info: ignore, error: ignore } },
   }
-  const node = { ...base, alerts: new Alerts(base as never) }
+  const node = { ...base, store: host.store, alerts: new Alerts(base as never) }
   alertByEvents(node as never)
   node.alerts.watchAll(() =>
     reasonsOf({

@@ -167,12 +167,13 @@ test('[API27] for the readiness of a cluster, members that are not heard do not 
 
 test('[API27] a node that gets blocks and does not reach the other members is not ready for its cluster either', () => {
   const { world } = cluster()
+  const { store } = world.host('c1-n3')
   const clock = { now: () => world.host('c1-n3').clock.now() }
   const state = () => world.host('c1-n3').state
   let wall = 0
   const chain = new ChainWatch({ state, continuesBeyond: () => false, now: () => 0, wallNow: () => wall } as never)
   const links = () => ({ isHeard: (node: NodeId) => state().peers.links.has(node) })
-  const { readiness } = nodeService(testNode({ config: { node: 'c1-n3' }, state, clock, links }), {
+  const { readiness } = nodeService(testNode({ config: { node: 'c1-n3' }, store, state, clock, links }), {
     chain,
     membership: { departure: () => null },
     disks: { isStopped: () => false, isFull: () => false },
