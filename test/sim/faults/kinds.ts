@@ -16,7 +16,7 @@ import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
 import { fencingFaults, operatorFaults, signerFaults } from './operators.ts'
 import { policyFaults } from './policies.ts'
-import { processFaults } from './processes.ts'
+import { processFaults, proposerFaults } from './processes.ts'
 import { putBackSeatFaults } from './put-back-seats.ts'
 import { recoveryFaults } from './recoveries.ts'
 import { lastDiskFaults, restartFaults } from './restarts.ts'
@@ -66,6 +66,7 @@ const LATER = {
   ...signerFaults,
   ...homeFaults,
   ...successorFaults,
+  ...proposerFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER
@@ -78,4 +79,5 @@ export const NEVER_DRAWN: ReadonlySet<FaultKind> = new Set([
   ...(Object.keys(oldMemberFaults) as (keyof typeof oldMemberFaults)[]),
   ...(Object.keys(lastDiskFaults) as (keyof typeof lastDiskFaults)[]),
   ...(Object.keys(successorFaults) as (keyof typeof successorFaults)[]),
+  ...(Object.keys(proposerFaults) as (keyof typeof proposerFaults)[]),
 ])

@@ -108,6 +108,27 @@ export const processFaults = {
   },
 } satisfies Record<string, Fault>
 
+export const proposerFaults = {
+  /** GU7: a master dies when it has signed a proposal, before its standby has the prevote for it. */
+  killProposer: {
+    weight: 0.2,
+    strike: (stage, random) => {
+      const master = stage.world.masterOf(stage.victim(random).cluster)
+      if (master === null) return null
+      const forMs = random.between(500, 2_000)
+      const has = (act: 'proposal' | 'prevote') => {
+        const { consensus } = master.state
+        return consensus.kind === 'running' && consensus.acts[act].has(consensus.round)
+      }
+      const proposes = () => master.alive && has('proposal') && !has('prevote')
+      const prevotes = () => master.alive && has('prevote')
+      const kill = () => stage.mayFail(master) && stage.kill(master, forMs)
+      stage.once(proposes, 0.05, 200, () => stage.once(prevotes, 0.05, 200, kill))
+      return `${master.node} after its next proposal`
+    },
+  },
+} satisfies Record<string, Fault>
+
 /** The reply to the addition is lost, the added node disappears, or the master restarts. */
 function disturbAddition(
   stage: Parameters<Fault['strike']>[0],

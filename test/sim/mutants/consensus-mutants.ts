@@ -117,11 +117,21 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     'time > 0',
     { focus: ['stepClock'], network: [4, 1] },
   ),
-  mutant(
-    'own-proposal-forgotten',
-    'a new master does not take over the proposals of its predecessor, and makes new ones',
-    'node/heights/height.ts',
-    '.filter((act) => act.content.height === height)',
-    ".filter((act) => act.content.height === height && act.content.kind === 'vote')",
+  withLatePrevote(
+    mutant(
+      'own-proposal-forgotten',
+      'a new master does not take over the proposals of its predecessor, and makes new ones',
+      'node/heights/height.ts',
+      '.filter((act) => act.content.height === height)',
+      ".filter((act) => act.content.height === height && act.content.kind === 'vote')",
+      { focus: ['killProposer'], network: [2, 3], loadEveryMs: 20 },
+    ),
   ),
 ]
+
+/** No defect: a proposer prevotes only when its proposal is signed. Otherwise both entries are held together, and the prevote hides a forgotten proposal. */
+function withLatePrevote(defect: Mutant): Mutant {
+  const find = 'return state.locked === null ? prevote(proposed, block, step) : proposed'
+  const patch = { file: 'shared/src/core/chain/consensus/machine.ts', find, replace: 'return proposed' }
+  return { ...defect, patches: [...defect.patches, patch] }
+}
