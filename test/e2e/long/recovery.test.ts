@@ -2,7 +2,7 @@
  * The paths of docs/operate/recovery.md on real processes, with the commands that `baton status` advises. Other files have the rest: `backup` and
  * `old-disk` a restored host, `restarts` the fallback, `roll-forward` every disk, `cometbft-restart` a validator, and `spare` the spare.
  */
-import { appendFileSync, cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId, NodeId } from '@baton/shared/base/ids'
@@ -543,5 +543,10 @@ test('[RG13, RT11] all disks are old, and the node with the later archive starts
   await acknowledgedHeight(network)
   await network.agreed()
   await ann.reads('today', 'c1-n1')
-  expect(readdirSync(join(network.files.folder, 'archive'))).not.toContain('given-up-1')
+  // The last file ends with the header of a block that is given up. So it is set aside and written anew, but no transaction in it is lost.
+  await expect.poll(() => network.logOf('c1-n3'), SOON).toContain('"archive-given-up"')
+  const aside = join(network.files.folder, 'archive', 'given-up-1')
+  const lists = readdirSync(aside).filter((name) => name.endsWith('.lost.jsonl'))
+  expect(lists.map((name) => readFileSync(join(aside, name), 'utf8'))).toEqual([''])
+  await expect.poll(archived, SOON).toBeGreaterThan(height)
 })
