@@ -153,6 +153,7 @@ function fullParts(): readonly Part[] {
   const [slowNodes, slowValidators] = [long('slow'), long('cometbft-placement')]
   const java = long('java-*', 'generated-clients')
   const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-0.40', 'cometbft-1.0'] as const
+  const soakNeeds = ['iproute2', 'nftables', 'cometbft-0.38', 'softhsm'] as const
   const named: readonly Part[] = [
     {
       name: 'properties',
@@ -184,32 +185,35 @@ function fullParts(): readonly Part[] {
     {
       name: 'soak',
       runs: 'beside-any',
-      needs: ['iproute2', 'nftables', 'cometbft-0.38', 'softhsm'],
+      needs: soakNeeds,
       commands: [
-        ...[
-          'remedies',
-          'hsm',
-          'two-disks',
-          'old-data',
-          'two-causes',
-          'one-backup',
-          'new-hosts',
-          'unrepeatable',
-          'no-session',
-          'left-behind',
-          'full-donor',
-          'other-archive',
-          'rotation',
-          'only-the-log',
-          'dropping-peer',
-          'snapshots',
-          'old-plane',
-          'wrong-beside-archive',
-        ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),
-        `${SOAK} --seed ${SEED}`,
-        `${SOAK} --seed ${SEED} --validator --lines 8`,
-      ],
+        'remedies',
+        'hsm',
+        'two-disks',
+        'old-data',
+        'two-causes',
+        'one-backup',
+        'new-hosts',
+        'unrepeatable',
+        'no-session',
+        'left-behind',
+        'full-donor',
+        'other-archive',
+        'rotation',
+        'only-the-log',
+        'dropping-peer',
+        'snapshots',
+        'old-plane',
+        'wrong-beside-archive',
+      ].map((name) => `${SOAK} test/soak/scripts/${name}.txt`),
       files: long('remedies'),
+    },
+    {
+      // A drawn script may let a new node execute the whole chain within the time of one command, which needs free processors.
+      name: 'soak-seeds',
+      runs: 'alone',
+      needs: soakNeeds,
+      commands: [`${SOAK} --seed ${SEED}`, `${SOAK} --seed ${SEED} --validator --lines 8`],
     },
     { name: 'console', runs: 'beside-any', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
