@@ -32,6 +32,8 @@ export class Consent {
   readonly consented = { blocks: 0, acts: 0 }
   readonly #scene: Scene
   readonly #blocks = new Map<number, Promised>()
+  /** From this height on, the chain has forked within the limit, and nodes may have either block. */
+  #forkedAt = Number.POSITIVE_INFINITY
   readonly #acts = new Map<string, Promised>()
   readonly #consents: { readonly at: number; readonly above: number }[] = []
   readonly #linkedAt = new Map<Host, Map<NodeId, number>>()
@@ -116,11 +118,13 @@ export class Consent {
 
   decided(host: Host, { height, block, votes }: ReturnType<typeof certificateIn>): void {
     const first = this.#blocks.get(height)
-    if (first === undefined || first.block === block) return
+    if (first === undefined || first.block === block || height >= this.#forkedAt) return
     this.#blocks.delete(height)
     const voters = votes.map(({ cluster }) => cluster)
     const what = `${host.node} takes another block ${height}`
+    const before = this.forgotten.blocks
     this.#judge('no acknowledged block is replaced without consent', what, first, host, voters)
+    if (this.forgotten.blocks > before) this.#forkedAt = height
   }
 
   #judge(invariant: InvariantName, what: string, first: Promised, by: Host, voters: readonly ClusterId[]): void {
