@@ -1,12 +1,12 @@
 /**
- * Runs the core without a defect, with the same seeds and options as the mutants. A seed that breaks here says nothing
- * about a defect, so it is skipped and reported.
+ * Runs the core without a defect, with each seed on which a mutant has broken something. A seed that breaks here too says nothing
+ * about the defect, so it is skipped and reported.
  */
 import type { Pool } from '../jobs/pool.ts'
 import type { Task } from '../jobs/task.ts'
 
 export interface BaselineReport {
-  /** Number of seeds run without a defect: every seed that any mutant was tried with. */
+  /** Number of seeds run without a defect. */
   readonly seeds: number
   /** Seeds that break without a defect, and what broke. */
   readonly broken: readonly { readonly seed: number; readonly by: string }[]

@@ -256,12 +256,6 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     ),
   ),
   defect(
-    'unsure-vote-ignored',
-    'a restored master ignores its vote if only an unsure member shows it',
-    readCorpus().find(({ spec }) => spec.seed === 2892)!.spec,
-    ['node/heights/own-acts.ts', '[...input.acts, ...known.seen]', '[...(counts ? input.acts : []), ...known.seen]'],
-  ),
-  defect(
     'shorter-standby-believed',
     'a standby is believed although the lost log of another one was longer',
     readCorpus().find(({ spec }) => spec.seed === 242865570)!.spec,

@@ -81,7 +81,6 @@ async function runMutant(defect: Mutant, baseline: Baseline, jobs: number, seeds
   let [seeds, events, ms] = [0, 0, 0]
   const caught = () => found.by !== null
   const tries = async (task: Task) => {
-    if ((await baseline.breaks(task)) !== null || caught()) return
     const began = performance.now()
     const answer = await pool.run(task)
     ms += performance.now() - began
@@ -92,7 +91,8 @@ async function runMutant(defect: Mutant, baseline: Baseline, jobs: number, seeds
     const { seed, events: ran, broken, violations } = answer.result
     events += ran
     const sentence = violations.find((one) => one.includes(defect.by ?? ''))
-    if (sentence !== undefined) found = { by: defect.by ?? broken, sentence, seed }
+    if (sentence === undefined || (await baseline.breaks(task)) !== null || caught()) return
+    found = { by: defect.by ?? broken, sentence, seed }
   }
   try {
     const left = tasks(defect, seedsMax)
@@ -126,7 +126,8 @@ function* tasks(
   }: Mutant,
   seedsMax: number,
 ): Generator<Task> {
-  for (let n = 0; n < seedsMax; n++) {
+  // A spec with a seed of its own is one run.
+  for (let n = 0; n < (restoring?.seed === undefined ? seedsMax : 1); n++) {
     const wanted = n % 2 === 1 ? wants : undefined
     const overrides = {
       liveness: stalls,
