@@ -538,7 +538,7 @@ export const SCENES = {
     play(play) {
       const { world } = play
       load(play, 8_000)
-      world.wire!.mbit = 0.8
+      world.wire!.mbit = 0.5
       const isPulled = () =>
         [...world.authorities.values()].some((one) => !one.view()!.syncSet.some((node) => node.endsWith('n2')))
       play.forbid('SP4 standbys stay at the other site', 30_000, isPulled)
