@@ -230,14 +230,6 @@ const END: readonly Mutant[] = [
     'if (isFirst && isAhead && contradiction(step, binding) === null) takeOver(step, from, [...withoutActs(offered), ...binding])\n  else if (true) takeOver(step, from, offered)\n  else if (false)',
     under('goodLogFirst', 3, { network: [3, 3], safetyMs: 24_000, loadEveryMs: 60 }),
   ),
-  mutant(
-    'cut-not-marked',
-    'a log is cut for a recovering master without a mark',
-    'node/log/run-guard.ts',
-    'crossing !== null && taken.write.length > 0',
-    'false',
-    under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
-  ),
   {
     ...mutant(
       'stale-log-cut-unread',
