@@ -71,7 +71,7 @@ export interface DecidedBlock {
   readonly votes: readonly ClusterVote[]
   /** What `result` was hashed from. */
   readonly parts: ResultParts
-  /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the store has no history of tokens. */
+  /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the stored history of tokens begins after this block. */
   readonly evidence: ProvenTransaction['evidence']
 }
 

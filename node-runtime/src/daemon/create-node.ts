@@ -27,6 +27,7 @@ import { fetchBeforeStart } from './chain/application/module-transfer.ts'
 import { lacksFirstModule, NodeApplications } from './chain/application/node-applications.ts'
 import { rollForward } from './chain/archive/roll-forward.ts'
 import { Credentials } from './chain/verification/credentials.ts'
+import { StoredReceipts } from './chain/verification/stored-receipts.ts'
 import { coreConfig } from './core-config.ts'
 import { Driver } from './driver.ts'
 import { createHooks } from './hooks.ts'
@@ -138,6 +139,9 @@ export async function createNode(
   const { warning, ...numbers } = files
   if (warning !== null) log.warn({ event: 'few-open-files', ...numbers }, warning)
 
+  const receipts = new StoredReceipts(sha256, store, clock.now)
+  hooks.on('output', (output) => output.kind === 'executed' && receipts.executed(output.block.header.height))
+
   const driver: Driver = new Driver(openNode(coreConfig(config, notices.trust), stored, chain, sha256, clock.now()), {
     now: clock.now,
     hash: sha256,
@@ -186,6 +190,7 @@ export async function createNode(
     credentials: new Credentials(notices.trust),
     applications,
     store,
+    receipts,
     genesisState,
     files,
     memory,

@@ -16,6 +16,7 @@ import type { NodeIdentity } from '../setup/identity/load-identity.ts'
 import type { NodeNotices } from '../setup/identity/node-notices.ts'
 import type { NodeApplications } from './chain/application/node-applications.ts'
 import type { Credentials } from './chain/verification/credentials.ts'
+import type { StoredReceipts } from './chain/verification/stored-receipts.ts'
 import type { Driver } from './driver.ts'
 import type { TlsLinks } from './links/peer-links.ts'
 import type { RefusalLog } from './links/refusal-log.ts'
@@ -33,6 +34,7 @@ export interface Node extends NodeBase {
   readonly credentials: Credentials
   readonly applications: NodeApplications
   readonly store: SqliteStore
+  readonly receipts: StoredReceipts
   /** The chain before its first block. */
   readonly genesisState: ChainState
   readonly files: NodeFiles

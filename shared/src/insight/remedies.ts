@@ -102,13 +102,13 @@ export function ofEngine(place: InCluster): Remedy {
   const voting = votingIn(cluster)
   if (voting !== null && awaitsAdoption(voting))
     return remedy([decide('validator/cometbft.md#bring-a-validator-under-baton')])
-  if (master && hasAlert(master, 'engine-behind'))
+  if (master === undefined) return waits(place)
+  if (hasAlert(master, 'engine-behind'))
     return remedy(remedyOfAlert('engine-behind', master.node, cluster).steps, explain(place))
   const on = masterOf(cluster)
-  const step =
-    master && hasAlert(master, 'signs-nothing')
-      ? decide('validator/sign-state.md#refused-requests', on)
-      : act('fix-engine', on)
+  const step = hasAlert(master, 'signs-nothing')
+    ? decide('validator/sign-state.md#refused-requests', on)
+    : act('fix-engine', on)
   return remedy([step], explain(place))
 }
 

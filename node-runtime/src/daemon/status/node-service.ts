@@ -38,7 +38,7 @@ export function nodeService(host: Node, sources: ServiceSources): NodeService {
   const { state, store, applications, config, clock, notices, links } = host
   const { membership, greetings, operators, availability, repair } = sources
   const startedAt = clock.now()
-  const answer = checkedQuery(sha256, store)
+  const answer = checkedQuery(sha256, store, host.receipts)
   const stale = (isOfCluster = false) =>
     whyStale(state(), isOfCluster ? null : links(), clock.now(), membership.departure() !== null)
 

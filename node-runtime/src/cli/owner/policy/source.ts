@@ -75,7 +75,8 @@ export async function withSource<Result>(
       const named = namedUrls()
       return withNodes(genesis, options, named.length > 0 ? named : [controlPlane], call, named).catch((failed) => {
         // The address may be that of a node, which needs no operator token. If no node has answered there, the token is the cause.
-        throw isFromNode(error) || named.length > 0 || failed.code === 'STALE' ? failed : error
+        const isNode = isFromNode(error) || named.length > 0 || !['NOT_FOUND', 'UNREACHABLE'].includes(failed.code)
+        throw isNode ? failed : error
       })
     })
   return work({

@@ -52,7 +52,7 @@ export class StoredBlocks {
     }
   }
 
-  /** As `header`. Also null when the store has no history of tokens. */
+  /** As `header`. Also null when the stored history of tokens begins after this block. */
   evidence(height: Height): DecidedHeader | null {
     const checked = this.header(height)
     return checked && evidenceOf(this.#ports.reader, checked)

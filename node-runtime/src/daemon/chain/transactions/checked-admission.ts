@@ -11,11 +11,12 @@ import { isLacking } from '@baton/shared/core/chain/state/first-block'
 import type { ChainReader } from '@baton/shared/core/chain/store'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { storedReceipts } from '../verification/stored-receipts.ts'
+import type { StoredReceipts } from '../verification/stored-receipts.ts'
 
 export interface AdmissionPorts {
   readonly state: () => NodeState
   readonly reader: ChainReader
+  readonly receipts: StoredReceipts
   /** That of the next block, so it is read for each use. */
   readonly application: Application
   readonly hash: HashFunction
@@ -25,8 +26,7 @@ export interface AdmissionPorts {
 
 /** The function throws BatonError STORAGE_DAMAGED. Gossip comes from another member, which has checked that it is new, and votes on the block too. */
 export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransaction, isGossip?: boolean) => Admission {
-  const { hash, state, reader } = ports
-  const checkReceipts = storedReceipts(hash, reader)
+  const { hash, state, reader, receipts } = ports
   return (signed, isGossip = false) => {
     const { chain } = state()
     const reads = new Map<string, Uint8Array | null>()
@@ -53,7 +53,7 @@ export function checkedAdmission(ports: AdmissionPorts): (signed: SignedTransact
         })?.take(signed, undefined, 'admit')
       if (!admission.ok || admission.kind !== 'executed') return admission
       const { height } = reader.transaction(signed.id)!
-      if (!isLacking(reader, height)) finish(checkReceipts(height))
+      if (!isLacking(reader, height)) finish(receipts.check(height))
       return admission
     } catch (error) {
       ports.readFailed?.(error)

@@ -8,11 +8,10 @@ import type { ChainState } from '@baton/shared/core/chain/chain'
 import { BOUND, type MaybeBounded, Overrun } from '@baton/shared/core/chain/execution/module-bound'
 import { answerYielding, type QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import type { ChainReader } from '@baton/shared/core/chain/store'
-import { storedReceipts } from './stored-receipts.ts'
+import type { StoredReceipts } from './stored-receipts.ts'
 
 /** The function throws a BatonError for a refused query, and STORAGE_DAMAGED. */
-export function checkedQuery(hash: HashFunction, reader: ChainReader) {
-  const checkReceipts = storedReceipts(hash, reader)
+export function checkedQuery(hash: HashFunction, reader: ChainReader, receipts: StoredReceipts) {
   return function* (chain: ChainState, application: MaybeBounded, path: string): LongWork<QueryAnswer> {
     const receiptsAt = new Set<Height>()
     const steps = answerYielding(chain, path, { hash, reader, application }, receiptsAt)
@@ -21,7 +20,7 @@ export function checkedQuery(hash: HashFunction, reader: ChainReader) {
       throw new BatonError(answer.code === 'MODULE_BUSY' ? 'BUSY' : 'BAD_REQUEST', `${answer.code}: ${answer.why}`)
     if (!answer.ok) throw new BatonError(answer.code, answer.why)
     // This is the node's work, so it does not count against the module's time.
-    for (const height of receiptsAt) yield* checkReceipts(height)
+    for (const height of receiptsAt) yield* receipts.check(height)
     return answer.value
   }
 }

@@ -26,7 +26,7 @@ export interface DecidedHeader {
   readonly credentials: readonly Credential[]
 }
 
-/** Reads the header of a height with its proof. Null above the tip, and when the store has no history of tokens. */
+/** Reads the header of a height with its proof. Null above the tip, and when the stored history of tokens begins after this block. */
 export function decidedHeader(hash: HashFunction, reader: ChainReader, height: Height): DecidedHeader | null {
   const stored = reader.block(height)
   const block = stored === null ? null : decodeStoredBlock(hash, stored.bytes)

@@ -9,7 +9,7 @@ import { type DecidedHeader, evidenceOf } from './decided-header.ts'
 
 export interface ProvenBlock extends CheckedBlock {
   readonly trees: { readonly transactions: MerkleTree; readonly receipts: MerkleTree }
-  /** Null when the store has no history of tokens. */
+  /** Null when the stored history of tokens begins after this block. */
   readonly evidence: DecidedHeader | null
 }
 

@@ -32,7 +32,7 @@ export interface ProvenTransaction {
   /** The encoded certificate that decided the block. */
   readonly certificate: Uint8Array
   readonly result: Hash
-  /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the store has no history of tokens. */
+  /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the stored history of tokens begins after this block. */
   readonly evidence: { readonly block: DecidedHeader; readonly next: DecidedHeader | null } | null
 }
 
