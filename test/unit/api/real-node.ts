@@ -19,6 +19,7 @@ import { StateQuestions } from '../../../node-runtime/src/daemon/chain/snapshots
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
 import { transactionService } from '../../../node-runtime/src/daemon/chain/transactions/transactions.ts'
+import { StoredReceipts } from '../../../node-runtime/src/daemon/chain/verification/stored-receipts.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { Greetings } from '../../../node-runtime/src/daemon/links/greetings.ts'
 import { ArbiterOperators } from '../../../node-runtime/src/daemon/mastership/arbiter/arbiter-operators.ts'
@@ -50,7 +51,8 @@ export async function realNode() {
   const host = world.host('c1-n1')
   const mempool = new Mempool()
   const reported: unknown[] = []
-  const shared = { state: () => host.state, application: world.application, hash: sha256, mempool }
+  const receipts = new StoredReceipts(sha256, host.store, () => world.now)
+  const shared = { state: () => host.state, application: world.application, hash: sha256, mempool, receipts }
   const submissions = new Submissions({
     ...shared,
     reader: host.store,

@@ -615,6 +615,14 @@ test.each([
   expect(first).toMatchObject({ code: 'engine-absent', plan: { steps: [{ act, on: ['c1-n1'] }] } })
 })
 
+test('[DG4] a cluster without a master gets one first, and no engine is blamed meanwhile', () => {
+  const { problems } = diagnose(overviewOf({ c1: { master: null }, 'c1-n1': { role: 'standby', ...engine(null) } }))
+  expect(problems).toMatchObject([
+    { code: 'no-master' },
+    { code: 'engine-unknown', plan: { steps: [{ kind: 'wait', isHeldUp: true }] } },
+  ])
+})
+
 test('[DG4] a remedy names the control plane once', () => {
   const overview = overviewOf({ ...RESTORED, c1: ARBITERS, 'c1-n3': { up: false } }, { ...STANDS, ...NO_PLANE })
   const { steps, otherwise } = diagnose(overview).problems.find(({ code }) => code === 'logs-lost')!.plan

@@ -17,6 +17,7 @@ import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { TransactionProofs } from '../../../node-runtime/src/daemon/chain/api-thread/transaction-proofs.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
+import { StoredReceipts } from '../../../node-runtime/src/daemon/chain/verification/stored-receipts.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { times } from '../../checks/long.ts'
@@ -59,6 +60,7 @@ function daemon() {
     hash: sha256,
     mempool,
     reader: store,
+    receipts: new StoredReceipts(sha256, store, () => world.now),
     verifier: ed25519Verifier(),
     send: (_, message) => sent.push(message as never) > 0,
     spread: () => {},

@@ -21,6 +21,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
+import { StoredReceipts } from '../../../node-runtime/src/daemon/chain/verification/stored-receipts.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { Carrier } from '../../../node-runtime/src/daemon/mastership/authority/carrier.ts'
 import { ClaimRelay } from '../../../node-runtime/src/daemon/mastership/authority/claim-relay.ts'
@@ -288,6 +289,7 @@ function submissionsOf(host: typeof master) {
     hash: sha256,
     mempool,
     reader: host.store,
+    receipts: new StoredReceipts(sha256, host.store, () => world.now),
     verifier: ed25519Verifier(),
     send: (to, message) => sent.push([to, message]) > 0,
     spread: () => {},

@@ -17,6 +17,7 @@ import { bounded } from '../../../node-runtime/src/daemon/chain/application/boun
 import { withMethods } from '../../../node-runtime/src/daemon/chain/application/with-methods.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/chain/transactions/submissions.ts'
+import { StoredReceipts } from '../../../node-runtime/src/daemon/chain/verification/stored-receipts.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/daemon/chain/verifier/verifier.ts'
 import { DEFAULT_LIMITS, weightOf } from '../../../node-runtime/src/platform/memory-budget.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
@@ -49,6 +50,7 @@ function submissionsOf(
     hash: sha256,
     mempool,
     reader: store,
+    receipts: new StoredReceipts(sha256, store, () => world.now),
     verifier: ed25519Verifier(),
     send: (_, message) => sent.push(message) > 0,
     spread(...all) {

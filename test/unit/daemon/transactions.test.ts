@@ -1,5 +1,6 @@
 /** Mempool, gossip and submissions as the daemon connects them, on the state of a simulated master. */
 
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeId } from '@baton/shared/base/ids'
 import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { NodeEvent } from '@baton/shared/core/node/io'
@@ -8,6 +9,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { nextProposer } from '../../../node-runtime/src/daemon/chain/transactions/gossip.ts'
 import { acceptTransactions } from '../../../node-runtime/src/daemon/chain/transactions/transactions.ts'
+import { StoredReceipts } from '../../../node-runtime/src/daemon/chain/verification/stored-receipts.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { testNode } from '../../support/test-node.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
@@ -26,6 +28,7 @@ function masterOfC1() {
     identity: { keys: OUTSIDER },
     clock: { now: () => master.clock.now() },
     store: master.store,
+    receipts: new StoredReceipts(sha256, master.store, () => master.clock.now()),
     applications: { application: world.application, next: () => world.application },
     state: () => master.state,
     enqueue: () => {},

@@ -14,8 +14,10 @@ import { chainService } from '../../../../node-runtime/src/daemon/chain/api-thre
 import { scanState } from '../../../../node-runtime/src/daemon/chain/snapshots/state-scan.ts'
 import { checkedAdmission } from '../../../../node-runtime/src/daemon/chain/transactions/checked-admission.ts'
 import { checkedQuery } from '../../../../node-runtime/src/daemon/chain/verification/checked-query.ts'
+import { StoredReceipts } from '../../../../node-runtime/src/daemon/chain/verification/stored-receipts.ts'
 import { chainTables } from '../../../../node-runtime/src/daemon/store/chain-tables.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { systemClock } from '../../../../node-runtime/src/platform/clock.ts'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'
 import { useLimits } from '../../../support/limits.ts'
@@ -64,14 +66,17 @@ async function storedNode(isKilled = false) {
     const { entries } = reader.load()
     const chain = loadChain(hash, origin, reader)
     const service = chainService(reader, storedBlocksOf(reader, chain.members), () => chain.members, null)
+    const receipts = () => new StoredReceipts(hash, reader, systemClock.now)
     const admit = checkedAdmission({
       hash,
       reader,
+      receipts: receipts(),
       application,
       state: () => ({ chain, results: { damage: null } }) as never,
     })
     asked('log', () => entries.slice(0, 2))
-    for (const path of paths) asked(path, () => finish(checkedQuery(hash, reader)(chain, application, path)))
+    for (const path of paths)
+      asked(path, () => finish(checkedQuery(hash, reader, receipts())(chain, application, path)))
     for (const height of [1, 2, 3]) asked(`block ${height}`, () => finish(service.block(height as Height)))
     for (const [at, signed] of sent.entries()) {
       asked(`transaction ${at}`, () => finish(service.transaction(signed.id)))
