@@ -54,6 +54,7 @@ export interface PolicySource {
 }
 
 const ANSWER_MS = 5_000
+const NO_NODE_ANSWERED = ['NOT_FOUND', 'UNREACHABLE', 'CONFIG_UNREADABLE']
 const noticesSchema = z.object({ notices: listOf(id.jws) })
 
 /** Runs `work`, and closes the connections. Without options, the environment names the source. */
@@ -75,7 +76,7 @@ export async function withSource<Result>(
       const named = namedUrls()
       return withNodes(genesis, options, named.length > 0 ? named : [controlPlane], call, named).catch((failed) => {
         // The address may be that of a node, which needs no operator token. If no node has answered there, the token is the cause.
-        const isNode = isFromNode(error) || named.length > 0 || !['NOT_FOUND', 'UNREACHABLE'].includes(failed.code)
+        const isNode = isFromNode(error) || named.length > 0 || !NO_NODE_ANSWERED.includes(failed.code)
         throw isNode ? failed : error
       })
     })

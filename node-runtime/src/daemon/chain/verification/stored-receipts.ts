@@ -8,7 +8,7 @@ import type { ChainReader } from '@baton/shared/core/chain/store'
 
 /** A block that was just executed or checked needs no check. Clients and gossip ask most often for those, and a client's wait for its answer is shorter than this. */
 const FRESH_MS = 30_000
-const FRESH_BLOCKS = 64
+const FRESH_BLOCKS = 1_024
 
 export class StoredReceipts {
   readonly #hash: HashFunction
