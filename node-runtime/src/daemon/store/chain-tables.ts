@@ -23,13 +23,14 @@ interface BlockRow {
 }
 
 /**
- * What is stored for a write; null: nothing. The first row of a transaction stays (LE4), but a node may know an id before it has its block (LE20).
- * Only the id and the height are known then.
+ * What is stored for a write; null: nothing. The row of a transaction is that of its first execution (LE4), in whichever order the blocks come. A node may
+ * know the id and its height before it has that block (LE20).
  */
 export function rowOf<Write extends NodeWrite>(write: Write, stored: Pick<ChainReader, 'transaction'>): Write | null {
-  const known = write.kind === 'transaction' ? stored.transaction(write.id) : null
-  if (known === null) return write
-  return known.receipt.length === 0 ? { ...write, height: known.height } : null
+  if (write.kind !== 'transaction') return write
+  const known = stored.transaction(write.id)
+  if (known === null || write.height < known.height) return write
+  return write.height === known.height && known.receipt.length === 0 ? write : null
 }
 
 export function chainTables(database: DatabaseSync): ChainTables {

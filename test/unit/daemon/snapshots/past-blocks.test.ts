@@ -10,9 +10,11 @@ import { LIMITS } from '@baton/shared/base/limits'
 import { finish } from '@baton/shared/base/long-work'
 import type { Application } from '@baton/shared/core/chain/application'
 import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
+import { buildBlock } from '@baton/shared/core/chain/codec/block'
 import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
-import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
 import { executeBlock } from '@baton/shared/core/chain/execution/execute-block'
+import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import { firstBlock, writeHistoryPlace } from '@baton/shared/core/chain/state/first-block'
 import { checkStoredBlock, damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
 import type { CommitCertificate } from '@baton/shared/core/chain/types'
@@ -25,6 +27,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { scanBlocks } from '../../../../node-runtime/src/daemon/chain/api-thread/block-scan.ts'
 import { BlockRepair } from '../../../../node-runtime/src/daemon/chain/snapshots/block-repair.ts'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/chain/snapshots/history-fetcher.ts'
+import { fetchKeptBlocks } from '../../../../node-runtime/src/daemon/chain/snapshots/kept-blocks.ts'
 import { NO_ROOM } from '../../../../node-runtime/src/daemon/chain/snapshots/past-blocks.ts'
 import { ServedBlocks } from '../../../../node-runtime/src/daemon/chain/snapshots/served-blocks.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
@@ -41,6 +44,7 @@ import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../suppo
 import { startJobs, testNode } from '../../../support/test-node.ts'
 import { buildProposal } from '../../../support/unpaused.ts'
 import { answerQuery, encodePeer, encodeSigned } from '../../../support/whole-forms.ts'
+import { dropSome } from '../../retention/long-chain.ts'
 import { storedBlocksOf } from '../stored-blocks.ts'
 
 const PEER = 'c1-1' as NodeId
@@ -52,8 +56,12 @@ let folders = 0
 
 type Put = readonly [key: string, value: string]
 
-/** A closed database with these blocks. Each transaction writes one record. */
-async function storedChain(blocks: readonly (readonly Put[])[], application: Application) {
+/** A closed database with these blocks. Each transaction writes one record. A proposer that lies takes them all, even those that were executed. */
+async function storedChain(
+  blocks: readonly (readonly Put[])[],
+  application: Application,
+  { rules = 3 as RulesVersion, lies = false } = {},
+) {
   const path = join(folder, String(folders++))
   const store = openSqliteStore({ folder: path })
   const head = { network: genesis.network, genesis: genesisHash(sha256, genesis) }
@@ -62,7 +70,7 @@ async function storedChain(blocks: readonly (readonly Put[])[], application: App
   let chain: ChainState = genesisChain(sha256, {
     members: membersOfGenesis(sha256, genesis),
     application,
-    rules: 3,
+    rules,
   })
   let lastCommit: CommitCertificate | null = null
   for (const puts of blocks) {
@@ -75,11 +83,15 @@ async function storedChain(blocks: readonly (readonly Put[])[], application: App
       if (!signed.ok) throw new Error(signed.why)
       return signed.value
     })
-    const proposal = buildProposal(
+    let proposal = buildProposal(
       chain,
       { proposer: CLUSTERS[0]!, time: 1, transactions, masterships, lastCommit },
       context,
     )
+    if (lies) {
+      const block = buildBlock(sha256, { ...proposal.block, transactions: transactions.map(({ bytes }) => bytes) })
+      proposal = { ...proposal, block, transactions }
+    }
     lastCommit = await certificateOf(proposal.block, masterships)
     const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
     store.apply(executed.writes)
@@ -103,7 +115,7 @@ function copyOf({ path }: { readonly path: string }, change: (database: Database
 }
 
 /** A node whose one peer has this store. Its jobs run. */
-function linkedWith(donor: SqliteStore, store: SqliteStore) {
+function linkedWith(donor: SqliteStore, store: SqliteStore, given: object = {}) {
   const link = { isUp: true, asked: [] as WantState['page'][], note: vi.fn() }
   const giving = testNode({
     store: donor,
@@ -127,6 +139,7 @@ function linkedWith(donor: SqliteStore, store: SqliteStore) {
       if (link.isUp) void giving.deliver('own' as NodeId, message)
       return link.isUp
     },
+    ...given,
   })
   const questions = new StateQuestions(node)
   onTestFinished(() => void [questions.stop(), server.stop()])
@@ -328,3 +341,132 @@ test('[HI1, HI3] the scan finds damage that nobody reads; a peer with the same d
   jobs.stop()
   expect(repair.damaged).toEqual([3])
 })
+
+/** LE4: block 4 executes a transaction, which that block or block 8 repeats. */
+const REPEATED: Put = ['invoice', 'paid']
+const PLACES = { 'the same block': 4, 'a later block': 8 } as const
+type Place = keyof typeof PLACES
+
+function repeating(place: Place, rules: RulesVersion = 3) {
+  const blocks = Array.from({ length: 14 }, (_, at): Put[] => [['other', `${at + 1}`]])
+  blocks[3]!.push(REPEATED)
+  blocks[PLACES[place] - 1]!.push(['between', 'them'], REPEATED)
+  return storedChain(blocks, new RecordsAndTransfers(genesis), { rules, lies: true })
+}
+
+/** A copy that has dropped the blocks before `first`. */
+function droppedBefore(first: number, stored: typeof small): SqliteStore {
+  const store = copyOf(stored)
+  while (dropSome(store, stored.chain, { excessBytes: 1e9, needed: first }) > 0);
+  store.flush()
+  expect(firstBlock(store)).toBe(first)
+  return store
+}
+
+/** With `expired`, the state at the tip no longer has the id of the repeated transaction. */
+const useIds = (ids: 'kept' | 'expired') =>
+  useLimits({ blocksKept: 2, ...(ids === 'expired' && { transactionHeights: 5 }) })
+
+function expectFirstReceipt(store: SqliteStore, stored: typeof small): void {
+  const whole = copyOf(stored)
+  const checked = (reader: SqliteStore) => [4, 8].map((at) => finish(checkStoredBlock(sha256, reader, at as Height)))
+  const id = transactionId(sha256, checked(whole)[0]!.block.transactions[1]!)
+  expect(store.transaction(id)).toMatchObject({ height: 4, index: 1 })
+  expect(checked(store)).toEqual(checked(whole))
+}
+
+test.for([
+  ['the same block', 1],
+  ['the same block', 3],
+  ['a later block', 1],
+  ['a later block', 3],
+] as const)(
+  '[LE4, HI3] a repair keeps the first receipt of a transaction that %s repeats (rules %i)',
+  async ([place, rules]) => {
+    const stored = await repeating(place, rules)
+    const store = copyOf(stored, run(`UPDATE blocks SET result = hash WHERE height = ${PLACES[place]}`))
+    const { repair, link } = repairing(store, copyOf(stored))
+    repair.found(PLACES[place] as Height, 'damaged')
+    await expect.poll(() => link.note.mock.lastCall, SLOWLY).toEqual([null])
+    expectFirstReceipt(store, stored)
+  },
+)
+
+test.for([
+  [1, 4, 8],
+  [1, 8, 4],
+  [3, 4, 8],
+  [3, 8, 4],
+] as const)(
+  '[LE4, HI3] the lost row of a repeated transaction returns as the first (rules %i, blocks %i and %i)',
+  async ([rules, ...heights]) => {
+    const stored = await repeating('a later block', rules)
+    const store = copyOf(stored, run('DELETE FROM transactions WHERE height = 4 AND position = 1'))
+    const { repair } = repairing(store, copyOf(stored))
+    for (const height of heights) repair.found(height as Height, 'damaged')
+    await expect.poll(() => repair.damaged, SLOWLY).toEqual([])
+    expectFirstReceipt(store, stored)
+  },
+)
+
+test.for(['the same block', 'a later block'] as const)(
+  '[LE4, LE20] history keeps the first receipt of a transaction that %s repeats (rules 1)',
+  async (place) => {
+    const stored = await repeating(place, 1)
+    const { store } = fetching(stored, 12)
+    await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
+    expectFirstReceipt(store, stored)
+  },
+)
+
+const LACKING = [
+  ['the same block', 'kept'],
+  ['the same block', 'expired'],
+  ['a later block', 'kept'],
+  ['a later block', 'expired'],
+] as const
+
+test.for(LACKING)(
+  '[LE4, LE20] history keeps the first receipt of a transaction that %s of the page repeats (id %s)',
+  async ([place, ids]) => {
+    useIds(ids)
+    const stored = await repeating(place)
+    const store = droppedBefore(12, stored)
+    const { node, questions } = linkedWith(copyOf(stored), store)
+    new HistoryFetcher(node, questions, { fits: () => true })
+    await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
+    expectFirstReceipt(store, stored)
+  },
+)
+
+test('[LE4, LE20] history brings the first receipt of an expired id whose repeat was repaired before', async () => {
+  useIds('expired')
+  const stored = await repeating('a later block')
+  const store = droppedBefore(7, stored)
+  const { node, questions } = linkedWith(copyOf(stored), store)
+  const repair = new BlockRepair(node, questions)
+  repair.found(8 as Height, 'damaged')
+  await expect.poll(() => repair.damaged, SLOWLY).toEqual([])
+  new HistoryFetcher(node, questions, { fits: () => true })
+  await expect.poll(() => firstBlock(store), SLOWLY).toBe(1)
+  expectFirstReceipt(store, stored)
+})
+
+test.for([
+  ...LACKING.map(([place, ids]) => [place, ids, [3]] as const),
+  ['a later block', 'kept', [7, 3]],
+  ['a later block', 'expired', [7, 3]],
+] as const)(
+  '[LE4, RT9] a fetch backwards keeps the first receipt of a transaction that %s repeats (id %s, steps to %j)',
+  async ([place, ids, steps]) => {
+    useIds(ids)
+    const stored = await repeating(place)
+    const store = droppedBefore(12, stored)
+    const config = { retention: { keepMs: null, keepBytes: 1e12 } }
+    const { node, questions } = linkedWith(copyOf(stored), store, { config, state: () => stored })
+    const firstOf = () => (steps.find((first) => first < firstBlock(store)) ?? 3) - 2
+    fetchKeptBlocks(node, questions, { firstOf, lacksKeptBlocks: false }, { fits: () => true })
+    await expect.poll(() => firstBlock(store), SLOWLY).toBe(3)
+    expectFirstReceipt(store, stored)
+  },
+)

@@ -1,16 +1,20 @@
 /** HI3: knows the stored blocks that were found damaged, and replaces each with the copy of a peer. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import { messageOf } from '@baton/shared/base/errors'
 import type { Height } from '@baton/shared/base/ids'
 import { LIMITS } from '@baton/shared/base/limits'
 import type { LongWork } from '@baton/shared/base/long-work'
+import { decodeReceipt } from '@baton/shared/core/chain/codec/receipt'
 import { transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { repeatedReceipt } from '@baton/shared/core/chain/execution/executed-ids'
 import { isDropped } from '@baton/shared/core/chain/retention/dropping'
 import { isStateDamage } from '@baton/shared/core/chain/state/checked-state'
 import { firstBlock } from '@baton/shared/core/chain/state/first-block'
 import type { CheckedPast } from '@baton/shared/core/chain/state/history-pages'
 import { type CheckedHeader, checkStoredBlock, damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
+import type { ChainReader, LedgerWrite } from '@baton/shared/core/chain/store'
 import type { Job, Pause } from '../../../platform/jobs.ts'
 import type { Node } from '../../node.ts'
 import { storedSignatures } from '../verification/stored-signatures.ts'
@@ -127,7 +131,9 @@ export class BlockRepair {
         yield
       }
       if (jobs.isStopped || isDropped(store, height)) return
-      store.replace(writes)
+      const { repeats = [], own = [] } = Object.groupBy(writes, (write) => (isRepeat(store, write) ? 'repeats' : 'own'))
+      store.replace(own)
+      store.apply(repeats)
       store.flush()
       driver.commitExecuted()
       yield* this.#check(height)
@@ -135,4 +141,18 @@ export class BlockRepair {
       throw new Error(`its copy does not help (${messageOf(error)}): check the disk, and run baton rebuild`)
     }
   }
+}
+
+/** LE4: whether the block only repeats this transaction, whose row is then that of its first execution. Where that is gone, the row can be the repeat's own. */
+function isRepeat(store: ChainReader, write: LedgerWrite): boolean {
+  if (write.kind !== 'transaction') return false
+  const { id, height, index } = write
+  const [row, decoded] = [store.transaction(id), decodeReceipt(write.receipt)]
+  if (!decoded.ok || (row?.height === height && row.index === index)) return false
+  const receipt = decoded.value
+  return (
+    receipt.height !== height ||
+    receipt.index !== index ||
+    isDeepStrictEqual(receipt, repeatedReceipt(id, height, index))
+  )
 }
