@@ -1,4 +1,4 @@
-/** RC4: after an operator has ended a recovery, the master first adopts the acts of its cluster that other members hold. */
+/** RC4, RG13: after an operator has ended a recovery, and after a restore, the master first adopts the acts of its cluster that other members hold. */
 
 import { tipHeight } from '@baton/shared/core/node/state'
 import { decodeContent } from '@baton/shared/formats/log/content-codec'
@@ -49,4 +49,45 @@ test('[RC4, GU7] without the block of its lost prevote, the master signs nothing
   expect(lost).toMatchObject({ round: 0, block: expect.any(String) })
   expect(votes[0]).toMatchObject({ round: 1, type: 'prevote', block: null })
   expect(votes.filter(({ round }) => round === 0)).toEqual([])
+})
+
+test('[RG13] a restored master signs no other prevote than the one that only an unsure member shows', () => {
+  const world = smallWorld({ clusters: 4, nodes: 1, heartbeatBlockMs: 600_000 })
+  const host = world.host('c1-n1')
+  // It is the turn of c3. Only c1 and c2 miss its block, and only c2 sees that c1 prevotes nil.
+  while (tipHeight(host.state) % 4 !== 1) submitsUntilAcknowledged(world, 1)
+  world.run(500)
+  const height = tipHeight(host.state) + 1
+  // The registry must not learn how long the log becomes.
+  world.cutEdgeAndCarriers(host.node)
+  const backup = host.disk.copy()
+  const others = ['c3-n1', 'c4-n1']
+  for (const far of others) for (const near of ['c1-n1', 'c2-n1']) world.cut(near, far)
+  world.submit('c2-n1', 'open')
+  world.run(2_000)
+  const prevoted = () =>
+    new Set(votesAt(host, height).flatMap(({ round, type, block }) => (round === 0 && type === 'prevote' ? block : [])))
+  expect(prevoted()).toEqual(new Set([null]))
+
+  // c2 is unsure, and answers only after the check of the restart, which would otherwise find the disk stale.
+  const feed = host.feed.bind(host)
+  const shownBy = new Set<string>()
+  host.feed = (input, taken) => {
+    if (input.kind !== 'acts') return feed(input, taken)
+    const isUnsure = input.from === 'c2-n1'
+    if (isUnsure && host.state.heights.ownActs === null) return
+    if (input.acts.length > 0) shownBy.add(input.from)
+    feed(isUnsure ? { ...input, doubt: 'unsure' } : input, taken)
+  }
+  killCluster(world, 'c1')
+  host.putBack(backup)
+  operate(world, 'c1', { act: 'freeze' })
+  world.mendEdge(host.node)
+  for (const far of others) world.mend(host.node, far)
+  startCluster(world, 'c1')
+  expect(world.run(20_000, () => prevoted().size > 0)).toBe(true)
+  world.run(2_000)
+  expect([...shownBy]).toEqual(['c2-n1'])
+  expect(prevoted()).toEqual(new Set([null]))
+  expect([...world.hosts.values()].flatMap((one) => eventsOf(one, 'equivocation'))).toEqual([])
 })
