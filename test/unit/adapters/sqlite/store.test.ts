@@ -197,8 +197,11 @@ test.each([false, true])(
       if (isFlushed) store.flush()
       return store.transaction(id)
     }
-    const stored = { height: 1, index: 2, receipt: Uint8Array.of(7) }
-    expect([afterWrite(1)?.height, afterWrite(2, 7), afterWrite(3, 8)]).toEqual([1, stored, stored])
+    const row = (height: number, ...receipt: number[]) => ({ height, index: height, receipt: Uint8Array.from(receipt) })
+    // The id is known with its height. A later block only repeats it, so that receipt is not its own.
+    expect([afterWrite(2), afterWrite(3, 8)]).toEqual([row(2), row(2)])
+    expect([afterWrite(2, 7), afterWrite(2, 9), afterWrite(3, 8)]).toEqual([row(2, 7), row(2, 7), row(2, 7)])
+    expect(afterWrite(1, 6)).toEqual(row(1, 6))
     store.close()
   },
 )
